@@ -82,6 +82,14 @@ export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
 
+/** Counts the user's topics or partitions apart from the internal ones: '3 partitions (+50 internal)'. */
+export function countedWithInternal(count: number, internalCount: number, noun: string): string {
+  const text = (value: number, name: string): string => `${formatCount(value)} ${name}${value === 1 ? '' : 's'}`
+  if (internalCount === 0) return text(count, noun)
+  if (count === 0) return text(internalCount, `internal ${noun}`)
+  return `${text(count, noun)} (+${formatCount(internalCount)} internal)`
+}
+
 /** Lists the first few items. */
 export function listed(items: readonly string[], max = 5): string {
   return items.length <= max ? items.join(', ') : `${items.slice(0, max).join(', ')}, … (${items.length} in total)`

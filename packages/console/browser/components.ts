@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { type ResponseError, token, useToken } from './broker.ts'
-import { formatInteger } from './format.ts'
+import { formatInteger, shortMemberId } from './format.ts'
 import { type Children, html } from './html.ts'
 import { historyUrl, updateQuery } from './route.ts'
 
@@ -59,6 +59,11 @@ interface LabeledValueProps {
 
 export function LabeledValue({ name, value, isBad = false }: LabeledValueProps): VNode {
   return html`<div><dt class="soft">${name}</dt><dd class=${isBad ? 'bad' : ''}>${value}</dd></div>`
+}
+
+/** A group member. All processes of an application usually have the same client id. */
+export function Member({ clientId, memberId }: { readonly clientId: string; readonly memberId: string }): VNode {
+  return html`${clientId} <code class="soft" title=${`Member id ${memberId}`}>${shortMemberId(memberId)}</code>`
 }
 
 interface CommandProps {

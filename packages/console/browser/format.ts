@@ -64,6 +64,20 @@ export function counted(count: number, noun: string): string {
   return `${formatInteger(count)} ${noun}${count === 1 ? '' : 's'}`
 }
 
+/** Splits a count that includes internal topics or their partitions: '3 (+50 internal)'. */
+export function withInternal(total: number | null, internal = 0): string {
+  if (total === null || Math.min(total, internal) === 0) return orUnknown(total)
+  return `${formatInteger(Math.max(0, total - internal))} (+${formatInteger(Math.min(total, internal))} internal)`
+}
+
+/**
+ * The start of a member id, which tells members with the same client id apart. In a classic group, the id is the client
+ * id or the instance id, followed by a UUID.
+ */
+export function shortMemberId(memberId: string): string {
+  return /([\da-f]{8})(-[\da-f]{4}){3}-[\da-f]{12}$/i.exec(memberId)?.[1] ?? memberId.slice(0, 8)
+}
+
 const NO_LIMIT = '9223372036854775807'
 
 /** Formats a config value in the unit that its name ends with. Null if the raw value is already readable. */

@@ -7,7 +7,13 @@ import type {
   RemoteFacts,
   ReplicaFacts
 } from './broker-facts.ts'
-import type { BrokerReportFacts, ClusterSource, Completeness } from './cluster-source.ts'
+import type { BrokerReportFacts, Completeness } from './cluster-source.ts'
+import { type HomeSources, internalTopicsOf } from './home.ts'
+
+interface ClusterSources extends HomeSources {
+  /** The effective min.insync.replicas of a partition. Default: 1. */
+  readonly minInSync?: (topic: string, partition: number) => number
+}
 
 export interface ClusterPage extends ClusterSummary, Completeness {
   /** One report for each broker that responded. */
@@ -31,6 +37,12 @@ export interface ClusterPage extends ClusterSummary, Completeness {
   readonly replicas: ReplicaFacts
   /** Partitions without a leader. */
   readonly offline: number
+  /** The internal topics' share of `counts`, `offline`, `replicas` and `reports`, by this broker's metadata. */
+  readonly internal: ClusterPage['counts'] & {
+    readonly offline: number
+    readonly replicas: ReplicaFacts
+    readonly reports: readonly (ReplicaFacts & { readonly id: number })[]
+  }
   /** The state of remote storage. Null if there is no object store. */
   readonly remote: RemoteFacts | null
   readonly directories: readonly (Pick<DirectoryFacts, 'path'> & {
@@ -44,7 +56,9 @@ export interface ClusterPage extends ClusterSummary, Completeness {
   })[]
 }
 
-export async function clusterOf(facts: BrokerFacts, cluster: ClusterSource, nowMs: number): Promise<ClusterPage> {
+export async function clusterOf(sources: ClusterSources): Promise<ClusterPage> {
+  const { facts, cluster } = sources
+  const nowMs = sources.wallMs()
   const [{ value: reports, missingBrokers }, remote] = await Promise.all([
     cluster.brokers({ withChecks: true }),
     cluster.remoteStorage?.()
@@ -70,6 +84,7 @@ export async function clusterOf(facts: BrokerFacts, cluster: ClusterSource, nowM
     quorum: facts.quorum(),
     replicas: replicasOf(reports),
     offline: facts.partitionHealth?.().offline ?? 0,
+    internal: internalShareOf(sources, reports),
     remote: remote?.value ?? null,
     directories: reports.flatMap(({ id: brokerId, directories }) =>
       directories.map(({ path, usedBytes: used, availableBytes: free, totalBytes: size, problem }) => {
@@ -77,6 +92,19 @@ export async function clusterOf(facts: BrokerFacts, cluster: ClusterSource, nowM
       })
     )
   }
+}
+
+function internalShareOf(sources: ClusterSources, brokers: readonly BrokerReportFacts[]): ClusterPage['internal'] {
+  const topics = internalTopicsOf(sources)
+  const partitions = topics.flatMap(topic => topic.partitions.map(each => ({ ...each, topic: topic.name })))
+  const reports = brokers.map(({ id }) => {
+    const led = partitions.filter(({ leader }) => leader === id)
+    const short = led.filter(({ isr, replicas }) => isr.length < replicas.length)
+    const belowMin = short.filter(({ topic, index, isr }) => isr.length < (sources.minInSync?.(topic, index) ?? 1))
+    return { id, led: led.length, underReplicated: short.length, underMinIsr: belowMin.length }
+  })
+  const offline = partitions.filter(({ leader }) => leader === -1).length
+  return { topics: topics.length, partitions: partitions.length, offline, replicas: replicasOf(reports), reports }
 }
 
 export function replicasOf(reports: readonly ReplicaFacts[]): ReplicaFacts {

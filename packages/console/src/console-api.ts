@@ -116,7 +116,7 @@ export class ConsoleApi {
           hasTopic: name => facts.topic(name) !== null
         })
       ),
-      getRoute('cluster', () => clusterOf(facts, cluster, wallMs())),
+      getRoute('cluster', () => clusterOf(sources)),
       ['GET broker-settings', forTrusted(({ query }) => brokerSettings(sources, query.get('id') ?? ''))],
       ['GET access', forTrusted(({ query }) => accessPage(sources, query.get('find') ?? ''))],
       ['GET verdict', forTrusted(({ query }) => accessVerdict(sources, query))],

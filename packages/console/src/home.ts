@@ -3,7 +3,7 @@
 import { sortGroups } from '@streambus/admin/list-order'
 import { fullInMs, unmeasuredBrokersOf } from '@streambus/diagnosis'
 import { BEHIND_SECONDS, type GroupFacts, type LagReason, reasonOf } from '@streambus/diagnosis/lag'
-import type { BrokerFacts, Totals } from './broker-facts.ts'
+import type { BrokerFacts, TopicFacts, Totals } from './broker-facts.ts'
 import { type BrokerReportFacts, type ClusterSource, type Completeness, missingIn } from './cluster-source.ts'
 import { localEvents } from './events.ts'
 import { findingsOf, hintsOf, type ShownFinding, statelessFindings } from './findings.ts'
@@ -133,17 +133,21 @@ export async function homeOf(sources: HomeSources): Promise<Home> {
 }
 
 /** Subtracts the few internal topics, because describing every topic at each poll would be slow in a large cluster. */
-function userTopicCounts({ facts, allTopics = facts }: HomeSources): { topics: number; partitions: number } {
-  const { topics, partitions } = facts.counts()
-  const internalTopics = allTopics
-    .topicNames()
-    .filter(name => name.startsWith('__'))
-    .flatMap(name => allTopics.topic(name) ?? [])
-    .filter(({ isInternal }) => isInternal)
+function userTopicCounts(sources: HomeSources): { topics: number; partitions: number } {
+  const { topics, partitions } = sources.facts.counts()
+  const internalTopics = internalTopicsOf(sources)
   return {
     topics: topics - internalTopics.length,
     partitions: internalTopics.reduce((count, topic) => count - topic.partitions.length, partitions)
   }
+}
+
+export function internalTopicsOf({ facts, allTopics = facts }: Pick<HomeSources, 'facts' | 'allTopics'>): TopicFacts[] {
+  return allTopics
+    .topicNames()
+    .filter(name => name.startsWith('__'))
+    .flatMap(name => allTopics.topic(name) ?? [])
+    .filter(({ isInternal }) => isInternal)
 }
 
 function totalsOf(reports: readonly BrokerReportFacts[]): Totals {

@@ -29,7 +29,7 @@ export {
   isApiVersionsAboveMax,
   type ResponseFrame
 } from './frame/response-frame.ts'
-export { OFFSETS_TOPIC, PROBE_TOPIC, TRANSACTIONS_TOPIC } from './internal-topics.ts'
+export { isInternalTopic, OFFSETS_TOPIC, PROBE_TOPIC, TRANSACTIONS_TOPIC } from './internal-topics.ts'
 export * from './messages/index.ts'
 export { DecodeError, EncodeError } from './primitives/codec-error.ts'
 export { readInt64, writeInt64 } from './primitives/int64.ts'

@@ -55,7 +55,7 @@ test('survivors log the failure of the controller and its return', () =>
     for (const log of survivors.map(logOf)) {
       expect(log).toContain(`broker ${controllerOf(cluster)} was elected as the active controller`)
       expect(log).toContain(`warn: broker ${failed} has exited or is unreachable`)
-      expect(log).toMatch(new RegExp(`warn: broker ${failed} left the ISR of [34] partitions`))
+      expect(log).toMatch(new RegExp(`n\\d broker ${failed} left the ISR of [34] partitions`))
       expect(log).toContain('error: 1 partition went offline')
       expect(log).not.toContain('no active controller')
     }

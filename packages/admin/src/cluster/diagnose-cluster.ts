@@ -1,5 +1,6 @@
 // Diagnoses a cluster's problems and suggests remedies.
 import { counted } from '@streambus/base/format'
+import { countedPartitions, userPartitions } from '@streambus/diagnosis'
 import { type ClusterState, type OfflineReplica, type PartitionState, partitionName } from './cluster-state.ts'
 import { type ClusterFinding, lostQuorumFinding } from './quorum.ts'
 
@@ -36,7 +37,7 @@ function offlinePartitionFindings(state: ClusterState): ClusterFinding[] {
   const downBrokers = [...new Set(offlinePartitions.flatMap(({ replicas }) => replicas))]
     .filter(id => !liveIds.has(id))
     .map(id => ({ id }))
-  const problem = `${counted(offlinePartitions.length, 'partition')} offline: ${abbreviatedList(offlinePartitions.map(partitionName))}`
+  const problem = `${countedPartitions(offlinePartitions)} offline: ${examplesOf(offlinePartitions)}`
   const startRemedy =
     downBrokers.length === 0 ? 'wait for their brokers to catch up' : `start broker ${ids(downBrokers)}`
   const fallbackRemedy =
@@ -55,7 +56,7 @@ export function offlineSoleIsrReplicas({ offlineReplicas = [], partitions }: Clu
 
 function unreadableFindings(state: ClusterState): ClusterFinding[] {
   return [...Map.groupBy(offlineSoleIsrReplicas(state), ({ broker }) => broker)].map(([id, replicas]) => {
-    const problem = `${counted(replicas.length, 'partition')} cannot be read: ${abbreviatedList(replicas.map(partitionName))}; broker ${id} is the only in-sync replica, and its log is corrupt or missing`
+    const problem = `${countedPartitions(replicas)} cannot be read: ${examplesOf(replicas)}; broker ${id} is the only in-sync replica, and its log is corrupt or missing`
     const names = new Set(replicas.map(partitionName))
     const peerIds = state.partitions.filter(each => names.has(partitionName(each))).flatMap(each => each.replicas)
     const down = state.brokers.filter(each => !each.isThere && peerIds.includes(each.id))
@@ -77,8 +78,8 @@ function corruptionFindings(state: ClusterState): ClusterFinding[] {
   const soleIsrReplicas = offlineSoleIsrReplicas(state)
   const replicas = (state.offlineReplicas ?? []).filter(replica => !soleIsrReplicas.includes(replica))
   return [...new Set(replicas.map(({ broker }) => broker))].map(id => {
-    const partitionNames = replicas.filter(({ broker }) => broker === id).map(partitionName)
-    const problem = `broker ${id} has a corrupt or unreadable log in ${counted(partitionNames.length, 'partition')}: ${abbreviatedList(partitionNames)}`
+    const corrupt = replicas.filter(({ broker }) => broker === id)
+    const problem = `broker ${id} has a corrupt or unreadable log in ${countedPartitions(corrupt)}: ${examplesOf(corrupt)}`
     const fallbackRemedy = 'if that does not finish, no other replica is in sync: start those brokers'
     return {
       problem,
@@ -92,7 +93,7 @@ function downBrokerFindings({ brokers, partitions, quorum }: ClusterState): Clus
   const unregisteredIds = new Set(partitions.flatMap(({ replicas }) => replicas).filter(id => !registeredIds.has(id)))
   const downIds = brokers.filter(({ isThere }) => !isThere).map(({ id }) => id)
   const partitionsOn = (id: number): string =>
-    counted(partitions.filter(({ replicas }) => replicas.includes(id)).length, 'partition')
+    countedPartitions(partitions.filter(({ replicas }) => replicas.includes(id)))
   const members = [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map(({ id }) => id)
   // A voter that the setting `cluster.voters.lost` removed from the quorum must restart empty. With its old data, it
   // could form a second cluster with the other removed voters.
@@ -148,7 +149,7 @@ function outOfSyncFindings({ brokers, partitions, moves }: ClusterState): Cluste
         !reassigningPartitions.has(partitionName(each))
       const laggingPartitions = partitions.filter(isOutOfSync)
       if (laggingPartitions.length === 0) return []
-      const problem = `broker ${id} is out of sync in ${counted(laggingPartitions.length, 'partition')}: ${abbreviatedList(laggingPartitions.map(partitionName))}`
+      const problem = `broker ${id} is out of sync in ${countedPartitions(laggingPartitions)}: ${examplesOf(laggingPartitions)}`
       return [
         {
           problem,
@@ -166,6 +167,12 @@ function unreplicatedFindings(state: ClusterState): ClusterFinding[] {
   const names = unreplicatedTopics.length > NAMES_MAX ? '--all' : unreplicatedTopics.join(' ')
   const count = Math.min(liveCount, RECOMMENDED_REPLICAS)
   return [{ problem, wayOut: `\`streambus cluster reassign ${names} --replicas ${count}\` adds replicas` }]
+}
+
+/** Names internal partitions only if there are no others. */
+function examplesOf(partitions: readonly Pick<PartitionState, 'topic' | 'index'>[]): string {
+  const own = userPartitions(partitions)
+  return abbreviatedList((own.length > 0 ? own : partitions).map(partitionName))
 }
 
 function ids(members: readonly { readonly id: number }[]): string {

@@ -9,13 +9,13 @@ import {
   type DeleteTopicsResponse,
   deleteTopicsApi,
   metadataApi,
-  OFFSETS_TOPIC,
   PROBE_TOPIC,
-  TRANSACTIONS_TOPIC,
   ZERO_UUID
 } from '@streambus/protocol'
 import type { ConfigChange } from './configs.ts'
 import { type Sender, TIMEOUT_MS } from './sender.ts'
+
+export { isInternalTopic } from '@streambus/protocol'
 
 export interface Topic {
   readonly name: string
@@ -50,18 +50,6 @@ export async function readTopics(sender: Sender): Promise<Map<string, Topic>> {
 
 export async function liveBrokerCount(sender: Sender): Promise<number> {
   return (await sender.send(metadataApi, { topics: [], allowAutoTopicCreation: false })).brokers.length
-}
-
-const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
-  OFFSETS_TOPIC,
-  TRANSACTIONS_TOPIC,
-  PROBE_TOPIC,
-  '__share_group_state',
-  '__cluster_metadata'
-])
-
-export function isInternalTopic(name: string): boolean {
-  return INTERNAL_TOPICS.has(name)
 }
 
 export interface TopicCreation {

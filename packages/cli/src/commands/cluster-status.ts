@@ -23,7 +23,8 @@ import {
   viaAnyBroker
 } from '@streambus/admin'
 import { stoppedTopicFindings } from '@streambus/admin/requests'
-import { counted } from '@streambus/base/format'
+import { counted, countedWithInternal } from '@streambus/base/format'
+import { countedPartitions, userPartitions } from '@streambus/diagnosis'
 import type { ClusterClient } from '@streambus/wire-client'
 import type { AdminOption } from '../admin-port.ts'
 import { withCluster } from '../cluster.ts'
@@ -134,36 +135,19 @@ function toJson({ state, findings, sizes, pendingUpgrade, remoteStorage, balance
 function printStatus(sink: Sink, status: Status): void {
   const { state, findings, mirrors } = status
   const { clusterId, brokers, partitions } = state
-  // Without an active controller, broker liveness is stale.
-  const isStale = state.quorum !== null && state.quorum.leaderId < 0
-  const liveState = (id: number): string => (leavingIdsOf(status.balance).includes(id) ? 'leaving' : 'up')
-  const topics = new Set(partitions.map(({ topic }) => topic)).size
+  const topicCount = (some: ClusterState['partitions']): number => new Set(some.map(({ topic }) => topic)).size
+  const userTopics = topicCount(userPartitions(partitions))
+  const topics = countedWithInternal(userTopics, topicCount(partitions) - userTopics, 'topic')
   printFields(sink, [
     ['cluster', clusterId],
-    ['holds', `${counted(topics, 'topic')} with ${counted(partitions.length, 'partition')}`],
+    ['holds', `${topics} with ${countedPartitions(partitions)}`],
     ...remoteStatusFields(status.remoteStorage),
     ...(mirrors?.length === 0
       ? []
       : [['mirrors', `${mirrors?.join(', ') ?? '?'}; \`streambus mirror status\` shows their health`] as const]),
     ['state', findings.length === 0 ? 'healthy' : `${counted(findings.length, 'problem')}, see below`]
   ])
-  printTable(
-    sink,
-    brokers.map(broker => rowOf(state, broker)),
-    [
-      { title: 'BROKER', value: row => row.id, align: 'right' },
-      {
-        title: 'STATE',
-        value: row => (!row.isThere || state.unreachable?.includes(row.id) ? 'DOWN' : isStale ? '?' : liveState(row.id))
-      },
-      { title: 'LEADERS', value: row => row.leads, align: 'right' },
-      { title: 'REPLICAS', value: row => row.replicas, align: 'right' },
-      { title: 'OUT OF SYNC', value: row => row.notInSync, align: 'right' },
-      { title: 'QUORUM', value: row => QUORUM_ROLES[row.metadata ?? ''] ?? '-' },
-      { title: 'ADDRESS', value: row => `${row.host}:${row.port}`, canTruncate: true },
-      { title: 'RACK', value: row => row.rack ?? '-', canTruncate: true, canOmit: true }
-    ]
-  )
+  printBrokers(sink, status)
   printReassignments(sink, status)
   printBalancing(sink, status)
   for (const { problem, wayOut } of findings) {
@@ -176,6 +160,35 @@ function printStatus(sink: Sink, status: Status): void {
     sink.line('')
     sink.line('Single broker: data is not replicated and is lost if its disk fails. Add brokers for replication.')
   }
+}
+
+function printBrokers(sink: Sink, { state, balance }: Status): void {
+  // Without an active controller, broker liveness is stale.
+  const isStale = state.quorum !== null && state.quorum.leaderId < 0
+  const liveState = (id: number): string => (leavingIdsOf(balance).includes(id) ? 'leaving' : 'up')
+  const userState = { ...state, partitions: userPartitions(state.partitions) }
+  const countOf = (row: ReturnType<typeof rowOf>, key: 'leads' | 'replicas' | 'notInSync'): string => {
+    const count = rowOf(userState, row)[key]
+    return count === row[key] ? `${count}` : `${count} (+${row[key] - count})`
+  }
+  printTable(
+    sink,
+    state.brokers.map(broker => rowOf(state, broker)),
+    [
+      { title: 'BROKER', value: row => row.id, align: 'right' },
+      {
+        title: 'STATE',
+        value: row => (!row.isThere || state.unreachable?.includes(row.id) ? 'DOWN' : isStale ? '?' : liveState(row.id))
+      },
+      { title: 'LEADERS', value: row => countOf(row, 'leads'), align: 'right' },
+      { title: 'REPLICAS', value: row => countOf(row, 'replicas'), align: 'right' },
+      { title: 'OUT OF SYNC', value: row => countOf(row, 'notInSync'), align: 'right' },
+      { title: 'QUORUM', value: row => QUORUM_ROLES[row.metadata ?? ''] ?? '-' },
+      { title: 'ADDRESS', value: row => `${row.host}:${row.port}`, canTruncate: true },
+      { title: 'RACK', value: row => row.rack ?? '-', canTruncate: true, canOmit: true }
+    ]
+  )
+  if (userState.partitions.length < state.partitions.length) sink.line('(+N): partitions of internal topics')
 }
 
 /** Prints nothing unless balancing has work left. */

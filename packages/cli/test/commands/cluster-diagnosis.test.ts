@@ -61,3 +61,13 @@ test('a broker removed as a lost voter is not advised to restart with its old da
   expect(findingsOf({ ...rest, quorum: quorum && { ...quorum, voters } })[0]).toMatch(/restart it, with empty log.dirs/)
   expect(findingsOf(state([3], []))[0]).toMatch(/restart it; /)
 })
+
+test('internal partitions are counted separately, and named only if there are no others', () => {
+  const internal = { topic: '__consumer_offsets', inSync: [1, 2] }
+  expect(findingsOf(state([], [internal, { inSync: [1, 2] }]))).toEqual([
+    expect.stringMatching(/^broker 3 is out of sync in 1 partition \(\+1 internal\): t-1: /)
+  ])
+  expect(findingsOf(state([], [internal]))).toEqual([
+    expect.stringMatching(/^broker 3 is out of sync in 1 internal partition: __consumer_offsets-0: /)
+  ])
+})

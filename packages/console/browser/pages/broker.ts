@@ -4,7 +4,7 @@ import type { BrokerSetting } from '../../src/broker-settings.ts'
 import type { ClusterPage } from '../../src/cluster.ts'
 import { usePolled } from '../broker.ts'
 import { Filter, HistoryLink, LabeledValue, Pending } from '../components.ts'
-import { counted, duration, orUnknown, readableConfigValue } from '../format.ts'
+import { counted, duration, orUnknown, readableConfigValue, withInternal } from '../format.ts'
 import { html } from '../html.ts'
 import { route } from '../route.ts'
 import { BrokerState, Disks } from './cluster.ts'
@@ -29,8 +29,11 @@ export function BrokerPage({ id }: { readonly id: string }): VNode {
   const report = data.reports.find(each => each.id === broker.id)
   const failingChecks = report?.checks.filter(({ state }) => state !== 'ok') ?? []
   const directories = data.directories.filter(({ brokerId }) => brokerId === broker.id)
-  const problemCount = (name: string, count: number | null = null): VNode =>
-    html`<${LabeledValue} name=${name} value=${orUnknown(count)} isBad=${count !== null && count > 0} />`
+  const internal = data.internal.reports.find(each => each.id === broker.id)
+  const partitionCount = (name: string, key: keyof ClusterPage['replicas']): VNode => {
+    const value = withInternal(report?.[key] ?? null, internal?.[key])
+    return html`<${LabeledValue} name=${name} value=${value} isBad=${key !== 'led' && (report?.[key] ?? 0) > 0} />`
+  }
   return html`
     <p class="trail"><a href="#/cluster">Cluster</a></p>
     <div class="head">
@@ -42,9 +45,9 @@ export function BrokerPage({ id }: { readonly id: string }): VNode {
       <${LabeledValue} name="Version" value=${report?.version ?? 'unknown'} />
       <${LabeledValue} name="Uptime" value=${report ? duration(data.nowMs - report.startedWallMs) : 'unknown'} />
       <${LabeledValue} name="Connections" value=${orUnknown(report?.connections ?? null)} />
-      <${LabeledValue} name="Partitions led" value=${orUnknown(report?.led ?? null)} />
-      ${problemCount('Led and under-replicated', report?.underReplicated)}
-      ${problemCount('Led and under min ISR', report?.underMinIsr)}
+      ${partitionCount('Partitions led', 'led')}
+      ${partitionCount('Led and under-replicated', 'underReplicated')}
+      ${partitionCount('Led and under min ISR', 'underMinIsr')}
     </dl>
     ${failingChecks.map(({ name, state, message }) => {
       return html`<p key=${name}><span class=${`tag ${state === 'error' ? 'bad' : 'warn'}`}>${name}</span> ${message}</p>`

@@ -1,10 +1,11 @@
 // The brokers, the metadata quorum, the log directories, and this broker's listeners.
+import { countedWithInternal } from '@streambus/base/format'
 import type { VNode } from 'preact'
 import type { ClusterPage as Page } from '../../src/cluster.ts'
 import { usePolled } from '../broker.ts'
 import { LabeledValue, MissingBrokers, Pending } from '../components.ts'
 import { Reassignments } from '../dialogs/reassignments.ts'
-import { bytes, counted, duration, formatInteger, orUnknown } from '../format.ts'
+import { bytes, duration, formatInteger, orUnknown, withInternal } from '../format.ts'
 import { html } from '../html.ts'
 import { pageUrl } from '../route.ts'
 import { RemoteStorage } from './remote-storage.ts'
@@ -14,11 +15,14 @@ const POLL_MS = 3_000
 export function ClusterPage(): VNode {
   const { data, problem } = usePolled<Page>('cluster', POLL_MS)
   if (data === null) return html`<h1>Cluster</h1><${Pending} problem=${problem} />`
-  const { clusterId, counts, version, revision, upMs, status } = data
+  const { clusterId, counts, internal, version, revision, upMs, status } = data
   return html`
     <div class="head">
       <h1>Cluster</h1>
-      <span class="soft">${counted(counts.topics, 'topic')}, ${counted(counts.partitions, 'partition')}</span>
+      <span class="soft">
+        ${countedWithInternal(counts.topics - internal.topics, internal.topics, 'topic')},${' '}
+        ${countedWithInternal(counts.partitions - internal.partitions, internal.partitions, 'partition')}
+      </span>
     </div>
     <p>
       Cluster <code>${clusterId}</code>. This is broker ${data.brokerId}, StreamBus ${version}
@@ -57,7 +61,7 @@ export function BrokerState({ page, id }: { readonly page: Page; readonly id: nu
 }
 
 function Brokers({ page }: { readonly page: Page }): VNode {
-  const { brokers, brokerId, reports } = page
+  const { brokers, brokerId, reports, internal } = page
   const rankOf = (id: number): number => STATE_ORDER.indexOf(stateOf(page, id).kind)
   return html`<table>
     <thead>
@@ -76,6 +80,7 @@ function Brokers({ page }: { readonly page: Page }): VNode {
         .toSorted((a, b) => rankOf(a.id) - rankOf(b.id) || a.id - b.id)
         .map(({ id, host, port, rack }) => {
           const report = reports.find(each => each.id === id)
+          const internalLed = internal.reports.find(each => each.id === id)?.led
           return html`<tr key=${id}>
           <th scope="row">
             <a href=${pageUrl('brokers', `${id}`)}>Broker ${id}</a>
@@ -84,7 +89,7 @@ function Brokers({ page }: { readonly page: Page }): VNode {
           <td>${host}:${port}</td>
           <td class="wide">${rack ?? '–'}</td>
           <td class="wide">${report?.version ?? 'unknown'}</td>
-          <td class="number wide">${orUnknown(report?.led ?? null)}</td>
+          <td class="number wide">${withInternal(report?.led ?? null, internalLed)}</td>
           <td class="number wide">${orUnknown(report?.connections ?? null)}</td>
           <td><${BrokerState} page=${page} id=${id} /></td>
         </tr>`
@@ -98,17 +103,18 @@ function Brokers({ page }: { readonly page: Page }): VNode {
  * unfenced broker does not respond.
  */
 function Partitions({ page }: { readonly page: Page }): VNode {
-  const { counts, offline, replicas, brokers, missingBrokers } = page
+  const { counts, offline, replicas, internal, brokers, missingBrokers } = page
   const isPartial = brokers.some(({ id, isFenced }) => !isFenced && missingBrokers.includes(id))
-  const countFact = (name: string, count: number, isExact = !isPartial): VNode => {
-    const value = isExact ? formatInteger(count) : count === 0 ? 'unknown' : `≥ ${formatInteger(count)}`
+  const countFact = (name: string, count: number, internalCount: number, isExact = !isPartial): VNode => {
+    const text = withInternal(count, internalCount)
+    const value = isExact ? text : count === 0 ? 'unknown' : `≥ ${text}`
     return html`<${LabeledValue} name=${name} value=${value} isBad=${count > 0} />`
   }
   return html`<dl class="facts">
-    <${LabeledValue} name="Total" value=${formatInteger(counts.partitions)} />
-    ${countFact('Offline', offline, true)}
-    ${countFact('Under-replicated', replicas.underReplicated)}
-    ${countFact('Under min ISR', replicas.underMinIsr)}
+    <${LabeledValue} name="Total" value=${withInternal(counts.partitions, internal.partitions)} />
+    ${countFact('Offline', offline, internal.offline, true)}
+    ${countFact('Under-replicated', replicas.underReplicated, internal.replicas.underReplicated)}
+    ${countFact('Under min ISR', replicas.underMinIsr, internal.replicas.underMinIsr)}
   </dl>`
 }
 

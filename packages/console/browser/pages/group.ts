@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks'
 import type { LagGraphs as Data, Marked } from '../../src/graphs.ts'
 import type { GroupPage as Page } from '../../src/groups.ts'
 import { usePolled } from '../broker.ts'
-import { HistoryLink, MissingBrokers } from '../components.ts'
+import { HistoryLink, Member, MissingBrokers } from '../components.ts'
 import { TaskButton } from '../dialogs/dialog.ts'
 import { deleteGroup, deleteOffsets } from '../dialogs/group-tasks.ts'
 import { counted, duration, formatCompact, formatInteger, formatTime, orUnknown } from '../format.ts'
@@ -79,7 +79,7 @@ function Summary({ group }: { readonly group: Page }): VNode {
   </div>`
 }
 
-function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
+function Offsets({ group: { offsets, consumers, day } }: { readonly group: Page }): VNode {
   if (offsets.length === 0) return html`<p class="empty">The group has no committed offsets.</p>`
   const nowMs = day.times.at(-1) ?? Date.now()
   return html`<table>
@@ -94,7 +94,7 @@ function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
       </tr>
     </thead>
     <tbody>
-      ${offsets.map(({ topic, partition, committed, committedMs, lag, lagSeconds, consumer, lost }) => {
+      ${offsets.map(({ topic, partition, committed, committedMs, lag, lagSeconds, lost }) => {
         return html`<tr key=${`${topic} ${partition}`}>
           <th scope="row">${topic} <span class="soft">${partition}</span></th>
           <td class="number strong">${timeLagText({ lag, lagSeconds })}</td>
@@ -105,11 +105,19 @@ function Offsets({ group: { offsets, day } }: { readonly group: Page }): VNode {
             ${lag === 0 ? formatInteger(committed) : html`<a href=${recordUrl(topic, partition, committed)}>${formatInteger(committed)}</a>`}
           </td>
           <td class="number wide">${formatTime(committedMs, nowMs)}</td>
-          <td class="wide">${consumer ?? html`<span class="soft">unassigned</span>`}</td>
+          <td class="wide">${ownerOf(consumers, topic, partition)}</td>
         </tr>`
       })}
     </tbody>
   </table>`
+}
+
+function ownerOf(consumers: Page['consumers'], topic: string, partition: number): VNode {
+  const owner = consumers.find(({ partitions }) =>
+    partitions.some(each => each.topic === topic && each.partitions.includes(partition))
+  )
+  if (owner === undefined) return html`<span class="soft">unassigned</span>`
+  return html`<${Member} clientId=${owner.client} memberId=${owner.id} />`
 }
 
 function UncommittedPartitions({ uncommitted }: { readonly uncommitted: Page['uncommitted'] }): VNode | null {
@@ -147,7 +155,7 @@ function Consumers({ group: { consumers } }: { readonly group: Page }): VNode {
   return html`<table>
     <thead>
       <tr>
-        <th scope="col">Client id</th>
+        <th scope="col">Client id and member id</th>
         <th scope="col">Host</th>
         <th scope="col">Assignment</th>
       </tr>
@@ -155,7 +163,7 @@ function Consumers({ group: { consumers } }: { readonly group: Page }): VNode {
     <tbody>
       ${consumers.map(({ id, client, host, partitions }) => {
         return html`<tr key=${id}>
-          <th scope="row" title=${id}>${client}</th>
+          <th scope="row"><${Member} clientId=${client} memberId=${id} /></th>
           <td>${host}</td>
           <td>${partitions.length === 0 ? html`<span class="soft">none</span>` : null}
             ${partitions.map(each => html`<span class="share"><a href=${pageUrl('topics', each.topic)}>${each.topic}</a> ${each.partitions.join(', ')}</span>`)}
@@ -190,7 +198,7 @@ function textOf(event: GroupEvent): VNode {
     return html`Rebalance started: <span class="soft">${event.reason.replaceAll('_', ' ')}</span>`
   }
   if (event.kind === 'rebalance-ended') return html`Rebalance completed in ${duration(event.durationMs)}`
-  return html`<b>${event.clientId}</b> ${MEMBER_TEXTS[event.kind]}`
+  return html`<b><${Member} clientId=${event.clientId} memberId=${event.memberId} /></b> ${MEMBER_TEXTS[event.kind]}`
 }
 
 const GRAPH_POLL_MS = 30_000

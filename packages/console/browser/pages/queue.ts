@@ -4,7 +4,7 @@ import { useRef } from 'preact/hooks'
 import type { QueuePage as Page } from '../../src/queues.ts'
 import { usePolled } from '../broker.ts'
 import { subcommand } from '../command.ts'
-import { Command, HistoryLink, LabeledValue, MissingBrokers } from '../components.ts'
+import { Command, HistoryLink, LabeledValue, Member, MissingBrokers } from '../components.ts'
 import { TaskButton } from '../dialogs/dialog.ts'
 import type { Task } from '../dialogs/fields.ts'
 import { duration, formatCompact, formatInteger, formatTime, orUnknown, readableConfigValue } from '../format.ts'
@@ -155,7 +155,7 @@ function Workers({ workers }: Page): VNode {
   return html`<table>
     <thead>
       <tr>
-        <th scope="col">Client id</th>
+        <th scope="col">Client id and member id</th>
         <th scope="col">Host</th>
         <th scope="col">Topics</th>
       </tr>
@@ -163,7 +163,7 @@ function Workers({ workers }: Page): VNode {
     <tbody>
       ${workers.map(
         ({ memberId, clientId, clientHost, topics }) => html`<tr key=${memberId}>
-          <th scope="row" title=${memberId}>${clientId}</th>
+          <th scope="row"><${Member} clientId=${clientId} memberId=${memberId} /></th>
           <td>${clientHost.replace(/^\//, '')}</td>
           <td>${topics.map(topic => html`<span class="share"><a href=${pageUrl('topics', topic)}>${topic}</a></span>`)}</td>
         </tr>`

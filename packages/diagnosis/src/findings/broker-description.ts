@@ -1,9 +1,10 @@
 // Adds the facts of a broker to its findings, whichever rule matched, and completes the advice that depends on them.
-import { counted, formatBytes, formatCount, formatDuration } from '@streambus/base/format'
+import { formatBytes, formatCount, formatDuration } from '@streambus/base/format'
 import type { BrokerFacts, Contributor, StoredTopic, Vitals } from './broker-facts.ts'
 import { type Cause, traitsOf } from './causes.ts'
 import { aboutPartitions, type BrokerLiveness, FAILURE_WINDOW_MS, type PartitionName } from './cluster.ts'
 import { EXAMPLES_MAX, type Finding, hasEnded, type Incident, isInfrastructure, UNUSUAL_FACTOR } from './finding.ts'
+import { countedPartitions } from './partition-counts.ts'
 
 /** A ranking omits a contributor if the first has over this multiple of its amount: 50 requests beside 1,000. */
 const MINOR_CONTRIBUTOR_FACTOR = 16
@@ -87,7 +88,7 @@ function partitionsAtRisk(id: number, { brokers, partitionsOf }: ClusterFacts): 
   if (alone.length > 0) return aboutPartitions('No other live broker has an in-sync replica of', alone)
   const short = all.filter(({ otherIsrCount, minIsr }) => otherIsrCount < minIsr)
   if (short.length > 0) return aboutPartitions('Writes with acks=all cannot succeed without it in', short)
-  return { evidence: [`Other brokers have enough in-sync replicas of its ${counted(all.length, 'partition')}.`] }
+  return { evidence: [`Other brokers have enough in-sync replicas of its ${countedPartitions(all)}.`] }
 }
 
 function lastError(id: number, { facts }: ClusterFacts): Fact | null {

@@ -1,7 +1,8 @@
 // Findings about the cluster as a whole: lost brokers, the metadata quorum, replication and clock skew.
-import { counted, formatBytes, formatCount, formatDuration, listed, toolsFor } from '@streambus/base/format'
+import { counted, formatBytes, formatDuration, listed, toolsFor } from '@streambus/base/format'
 import { holdMsOf } from './causes.ts'
 import { aboutBroker, CLUSTER, EXAMPLES_MAX, finding, type Observation, REPEATS_MIN } from './finding.ts'
+import { countedPartitions, userPartitions } from './partition-counts.ts'
 import { THRESHOLDS } from './thresholds.ts'
 
 export const FAILURE_WINDOW_MS = 10 * 60_000
@@ -161,11 +162,12 @@ export function partitionFindings(
   const findings = PARTITION_RULES.flatMap(({ applies, state, effect, ...rule }) => {
     const matches = partitions.filter(applies)
     if (matches.length === 0) return []
+    const verb = (userPartitions(matches).length || matches.length) === 1 ? 'is' : 'are'
     return finding({
       ...rule,
       ...aboutPartitions(effect, matches),
       subject: CLUSTER,
-      title: `${formatCount(matches.length)} ${matches.length === 1 ? 'partition is' : 'partitions are'} ${state}`,
+      title: `${countedPartitions(matches)} ${verb} ${state}`,
       brokers: [...new Set(matches.flatMap(({ missing }) => missing))].sort((a, b) => a - b)
     })
   })
@@ -199,7 +201,7 @@ function followerFindings(
       topics,
       ...(broker.isCatchingUp && stateAgeMs < RESTART_MS && { holdMs: RESTART_MS }),
       cause: 'replica-lagging',
-      title: `Broker ${id} is out of sync in ${counted(lagging.length, 'partition')}`,
+      title: `Broker ${id} is out of sync in ${countedPartitions(lagging)}`,
       next: 'Check its disk, its log, its network connection to the leaders, and any replication throttle.',
       ...comparison
     })
@@ -234,7 +236,7 @@ export function stalledReassignment(
       ...aboutPartitions(text ?? 'It is copying no records of', partitions),
       ...(isThrottled && { holdMs: THROTTLED_MS }),
       cause: 'reassignment-stalled',
-      title: `The reassignment of ${counted(partitions.length, 'partition')} to broker ${id} makes no progress`,
+      title: `The reassignment of ${countedPartitions(partitions)} to broker ${id} makes no progress`,
       next: isThrottled
         ? `Raise follower.replication.throttled.rate of broker ${id} above the write rate, or ${CANCEL}.`
         : `Check that broker and the replication throttle, or ${CANCEL}.`
@@ -247,20 +249,21 @@ export function aboutPartitions(
   text: string,
   partitions: readonly PartitionName[]
 ): Pick<Observation, 'evidence' | 'topics'> {
-  const isInternal = ({ topic }: PartitionName): number => Number(topic.startsWith('__'))
-  const sorted = partitions.toSorted((a, b) => isInternal(a) - isInternal(b))
+  const own = userPartitions(partitions)
+  const named = own.length > 0 ? own : partitions
+  const internal = named.length < partitions.length ? ` (+${partitions.length - named.length} internal)` : ''
   const valuesOf = (key: 'replicationFactor' | 'minIsr'): string =>
-    [...new Set(sorted.slice(0, EXAMPLES_MAX).flatMap(each => each[key] ?? []))].join(' or ')
+    [...new Set(named.slice(0, EXAMPLES_MAX).flatMap(each => each[key] ?? []))].join(' or ')
   const factors = valuesOf('replicationFactor')
   const minimums = valuesOf('minIsr')
   const minIsr = minimums === '1' ? '' : ` and min.insync.replicas ${minimums}`
   const names = listed(
-    sorted.map(({ topic, index }) => `${topic}-${index}`),
+    named.map(({ topic, index }) => `${topic}-${index}`),
     EXAMPLES_MAX
   )
   return {
-    evidence: [`${text} ${names}${factors && `, with replication factor ${factors}${minIsr}`}.`],
-    topics: [...new Set(sorted.map(({ topic }) => topic))]
+    evidence: [`${text} ${names}${internal}${factors && `, with replication factor ${factors}${minIsr}`}.`],
+    topics: [...new Set([...own, ...partitions].map(({ topic }) => topic))]
   }
 }
 

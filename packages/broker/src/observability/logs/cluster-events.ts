@@ -1,8 +1,10 @@
 // Logs committed metadata changes: fenced brokers, ISR changes, offline partitions, and created or deleted topics.
 
 import type { Clock, Timer } from '@streambus/base'
+import { countedWithInternal } from '@streambus/base/format'
 import { nextBackoffMs } from '@streambus/base/scheduling'
 import { CLUSTER, detail, type EventKind } from '@streambus/diagnosis/history'
+import { isInternalTopic } from '@streambus/protocol'
 import type { EventDraft } from '../../cluster-view/history/event-writer.ts'
 import type { MetadataImage, PartitionImage, RegisteredBroker, TopicImage } from '../../metadata/image.ts'
 import { unsafeVersionWarning } from '../../metadata/protocol-version.ts'
@@ -72,7 +74,7 @@ interface AggregatedEvent {
   readonly brokers: Set<number>
   /** The brokers that have lost a leadership or a replica. */
   readonly formerBrokers: Set<number>
-  /** Whether the change had another cause than a controlled shutdown. */
+  /** Whether the change is a problem of its own, and not just what follows from a broker's shutdown or fencing. */
   isFailure: boolean
 }
 
@@ -184,7 +186,8 @@ export class ClusterEventLog {
       // Do not log an ISR shrink for a replica that a reassignment removed, because it has not fallen behind.
       if (after.isr.includes(nodeId) || !after.replicas.includes(nodeId)) continue
       const shrinkEvent = this.#add(ISR_SHRUNK, name, nodeId)
-      shrinkEvent.isFailure ||= this.#brokers.get(nodeId)?.isStopping !== true
+      const broker = this.#brokers.get(nodeId)
+      shrinkEvent.isFailure ||= broker === undefined || isLive(broker)
     }
     for (const nodeId of after.isr) if (!before.isr.includes(nodeId)) this.#add(ISR_EXPANDED, name, nodeId)
   }
@@ -227,7 +230,9 @@ export class ClusterEventLog {
     for (const [kind, aggregate] of this.#pendingEvents) {
       const { partitions, brokers, isFailure } = aggregate
       const ids = [...brokers].sort((a, b) => a - b)
-      const count = partitions.size === 1 ? '1 partition' : `${partitions.size} partitions`
+      let internal = 0
+      for (const [name, { size }] of aggregate.topics) if (isInternalTopic(name)) internal += size
+      const count = countedWithInternal(partitions.size - internal, internal, 'partition')
       const message = kind.summary(count, `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`)
       if (kind.kind !== undefined) this.#addEvent(draftOf(kind.kind, message, aggregate))
       if (kind.event === null) continue

@@ -7,13 +7,13 @@ import { capturedLog } from '../captured-log.ts'
 
 const HEALTHY = { leader: 3, leaderEpoch: 0, partitionEpoch: 0, replicas: [3, 1, 2], isr: [3, 1, 2] }
 
-function setup(partitionCount: number) {
+function setup(partitionCount: number, name = 't') {
   const clock = new ManualClock()
   const { log, lines } = capturedLog()
   const live = { host: 'h', port: 1, rack: null, isFenced: false, isStopping: false }
   const brokers = new Map<number, RegisteredBroker>([1, 2, 3].map(id => [id, { ...live, nodeId: id, epoch: id }]))
   const partitions = Array.from({ length: partitionCount }, (_, index) => ({ ...HEALTHY, index }))
-  let topic: TopicImage = { name: 't', id: 'a', configs: new Map(), partitions }
+  let topic: TopicImage = { name, id: 'a', configs: new Map(), partitions }
   const image: Partial<MetadataImage> = { protocolVersion: 0, brokers, topics: () => [topic], topicByName: () => topic }
   const drafts: EventDraft[] = []
   const events = new ClusterEventLog(log, clock, image as MetadataImage, draft => drafts.push(draft))
@@ -31,7 +31,7 @@ function setup(partitionCount: number) {
     },
     changePartitions(change: (index: number) => Partial<PartitionImage>, id = topic.id): void {
       topic = { ...topic, id, partitions: topic.partitions.map(each => ({ ...each, ...change(each.index) })) }
-      events.changed(['t'])
+      events.changed([name])
     }
   }
 }
@@ -44,7 +44,7 @@ test('the failover of 10,000 partitions and a recovery that takes a minute give 
   expect(take()).toMatchObject([
     { level: 'warn', event: 'broker_fenced', node_id: 3 },
     { level: 'info', event: 'partition_leaders_changed', partitions: 10_000, node_ids: '1' },
-    { level: 'warn', event: 'isr_shrunk', partitions: 10_000, node_ids: '3', examples: 't-0,t-1,t-2,t-3,t-4' }
+    { level: 'info', event: 'isr_shrunk', partitions: 10_000, node_ids: '3', examples: 't-0,t-1,t-2,t-3,t-4' }
   ])
   for (let step = 1; step <= 100; step++) {
     changePartitions(index => (index < step * 100 ? { isr: [1, 2, 3] } : {}))
@@ -55,6 +55,14 @@ test('the failover of 10,000 partitions and a recovery that takes a minute give 
   expect(lines.length).toBeLessThan(9)
   expect(lines.reduce((sum, { partitions = 0 }) => sum + partitions, 0)).toBe(10_000)
   expect(lines.at(-1)).toMatchObject({ event: 'isr_expanded', under_replicated_now: 0 })
+})
+
+test('a live broker that leaves an ISR is a warning, and internal partitions are counted as such', () => {
+  const { clock, lines, changePartitions } = setup(2, '__consumer_offsets')
+  changePartitions(() => ({ isr: [3, 1] }))
+  clock.advance(1_000)
+  const message = 'broker 2 left the ISR of 2 internal partitions'
+  expect(lines).toMatchObject([{ level: 'warn', message, fields: { event: 'isr_shrunk', partitions: 2 } }])
 })
 
 test('the last line of a window has the final state, and close writes it', () => {
@@ -115,7 +123,7 @@ test('the history gets one event for a failover, and one each for the start and 
     clock.advance(60_000)
   }
   expect(drafts.map(({ kind, summary, details, brokers }) => [kind, summary, details?.[0]?.text, brokers])).toEqual([
-    ['election', 'leadership of 1000 partitions moved to broker 1', '1000 partitions of t', [1, 3]],
+    ['election', 'leadership of 1,000 partitions moved to broker 1', '1000 partitions of t', [1, 3]],
     ['reassignment', 'the reassignment of 2 partitions to brokers 1, 2, 4 started', 't-0, t-1', [1, 2, 3, 4]],
     [
       'reassignment',
