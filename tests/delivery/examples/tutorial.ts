@@ -94,7 +94,14 @@ class Reader {
     if (step.kind === 'interrupt') return this.#in(step.terminal).interrupt()
     if (step.kind === 'output') return this.#expectOutput(step.terminal, step.lines)
     if (step.kind === 'finding') return this.#expectFinding(step.title, step.evidence)
-    return eventually(async () => assert.deepEqual(await findings(), []), WAIT_MS_MAX)
+    return this.#expectAllWell()
+  }
+
+  /** The broker logs each cause that it reports, so its terminal shows whether it has named any other. */
+  async #expectAllWell(): Promise<void> {
+    await eventually(async () => assert.deepEqual(await findings(), []), WAIT_MS_MAX)
+    const logged = [...this.#in(1).output.matchAll(/incident (?:opened|updated): .* cause=([a-z-]+) severity/g)]
+    assert.deepEqual([...new Set(logged.map(([, cause]) => cause))], this.causes)
   }
 
   #in(terminal: number): TerminalCommand {
@@ -159,6 +166,12 @@ class Reader {
     }, WAIT_MS_MAX)
     await this.#expectOrdersBilled()
     assert.doesNotMatch(this.#in(2).output, /failed, restarting/)
+    const warnings = this.#in(1).output.match(/WARN.*[Bb]roker 2 .*/g)
+    assert.equal(
+      warnings?.length,
+      2,
+      `expected one warning each for the fencing and the incident: ${warnings?.join('\n')}`
+    )
   }
 
   /** The shop must accept new orders, and bill every order so far. */
