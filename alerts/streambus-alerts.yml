@@ -1154,7 +1154,7 @@ groups:
           component: queues
         annotations:
           summary: "Retention is about to delete unfinished jobs"
-          description: "In {{ $value | humanizeDuration }}, retention may delete jobs of topic '{{ $labels.topic }}' that share group '{{ $labels.group }}' has not finished. First step: raise retention.ms of the topic if the disk has space."
+          description: "In {{ $value | humanizeDuration }}, retention may delete jobs of topic '{{ $labels.topic }}' that share group '{{ $labels.group }}' has not finished. First step: set streambus.retention.keep.unfinished.jobs=true on the topic if the disk has space."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueRetentionRisk"
           dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 
@@ -1166,7 +1166,7 @@ groups:
           component: queues
         annotations:
           summary: "Unfinished jobs were deleted"
-          description: "Jobs of topic '{{ $labels.topic }}' were deleted before share group '{{ $labels.group }}' finished them. First step: raise retention.ms of the topic to protect the remaining jobs."
+          description: "Jobs of topic '{{ $labels.topic }}' were deleted before share group '{{ $labels.group }}' finished them. First step: set streambus.retention.keep.unfinished.jobs=true on the topic to protect the remaining jobs."
           runbook_url: "{{ or $externalLabels.streambus_runbook_url `http://localhost:8080/runbooks` }}/QueueJobsDeleted"
           dashboard_url: "{{ or $externalLabels.streambus_grafana_url `http://localhost:3000` }}/d/streambus-queues?var-job={{ $labels.job | urlquery }}&var-cluster={{ $labels.cluster | urlquery }}&var-namespace={{ $labels.namespace | urlquery }}&var-group={{ $labels.group | urlquery }}"
 

@@ -252,7 +252,7 @@ tests:
               component: queues
             exp_annotations:
               summary: "Retention is about to delete unfinished jobs"
-              description: "In 59m 59s, retention may delete jobs of topic 'emails' that share group 'mailers' has not finished. First step: raise retention.ms of the topic if the disk has space."
+              description: "In 59m 59s, retention may delete jobs of topic 'emails' that share group 'mailers' has not finished. First step: set streambus.retention.keep.unfinished.jobs=true on the topic if the disk has space."
               runbook_url: "http://localhost:8080/runbooks/QueueRetentionRisk"
               dashboard_url: "http://localhost:3000/d/streambus-queues?var-job=streambus&var-cluster=&var-namespace=&var-group=mailers"
       - eval_time: 15m
@@ -283,7 +283,7 @@ tests:
               component: queues
             exp_annotations:
               summary: "Unfinished jobs were deleted"
-              description: "Jobs of topic 'emails' were deleted before share group 'mailers' finished them. First step: raise retention.ms of the topic to protect the remaining jobs."
+              description: "Jobs of topic 'emails' were deleted before share group 'mailers' finished them. First step: set streambus.retention.keep.unfinished.jobs=true on the topic to protect the remaining jobs."
               runbook_url: "http://localhost:8080/runbooks/QueueJobsDeleted"
               dashboard_url: "http://localhost:3000/d/streambus-queues?var-job=streambus&var-cluster=&var-namespace=&var-group=mailers"
       - eval_time: 37m

@@ -108,7 +108,7 @@ export class ReaderPace {
     if (current === null) return null
     const rate = (key: keyof Rates): string =>
       rateText(current[key]) + (usual ? ` (usually ${rateText(usual[key])})` : '')
-    return `Per second, ${rate('arrived')} ${noun} arrive, and ${rate('finished')} are finished.`
+    return `New ${noun} per second: ${rate('arrived')}. Finished per second: ${rate('finished')}.`
   }
 }
 

@@ -69,7 +69,7 @@ test('jobs hang if none ends for far longer than ever before', () => {
   expect(run(120, 2)).toEqual([])
   expect(run(25, 0)).toEqual([])
   expect(run(20, 0)).toEqual(['Queue q: no job ends'])
-  expect(pace.text('jobs')).toBe('Per second, 2 (usually 2) jobs arrive, and 0 (usually 2) are finished.')
+  expect(pace.text('jobs')).toBe('New jobs per second: 2 (usually 2). Finished per second: 0 (usually 2).')
 })
 
 test('a hang that a restart of the worker ends does not become the usual pause', () => {
