@@ -6,7 +6,9 @@ import type { MirrorProblem } from '../rpc/mirror/status-shapes.ts'
 /** The resources that a promotion copies once more. */
 export type CopiedResource = 'topic' | 'setting' | 'acl' | 'quota' | 'schema'
 
-/** tests/sim/cluster/mirror/advice/promotion.test.ts must follow the remedy of each kind, or it does not compile. */
+/**
+ * tests/sim/cluster/mirror/advice/promotion.test.ts tests the remedy of each kind, and does not compile without one.
+ */
 export type MirrorBlockerKind =
   | 'deleted'
   | 'paused'
@@ -44,7 +46,7 @@ declare const HAS_REMEDY: unique symbol
 /** Only the function `blocker` creates one, so each has a remedy. */
 export type Blocker = MirrorProblem & { readonly kind: BlockerKind; readonly [HAS_REMEDY]: true }
 
-/** What is wrong, and the step that ends it. */
+/** The cause of a problem, and what the operator can do to resolve it. */
 export interface Advice {
   readonly cause: string
   readonly remedy: string

@@ -25,7 +25,7 @@ const CONNECT_TIMEOUT_MS = 5_000
 /** Decrypting a keystore takes tens of milliseconds, too long for every attempt to reach a source that is down. */
 const CREDENTIALS_CACHE_MS = 10_000
 const REGISTRY_TIMEOUT_MS = 10_000
-/** Long enough for a failover at the source. The mirror's parts repeat their work, so they need no more. */
+/** Retries last long enough for a failover at the source. After a longer outage, the periodic tasks try again. */
 const RETRY: RetryPolicy = { totalMs: 8_000, pauseMs: 50, pauseMsMax: 1_000 }
 /** The client of a dry run, or of a changed or deleted mirror, is closed this long after its last use. */
 const UNUSED_MS_MAX = 60_000

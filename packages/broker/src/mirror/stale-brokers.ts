@@ -7,8 +7,9 @@ const BROKER_TIMEOUT_MS = 1_000
 
 /**
  * Call this before reading offsets that must be the latest. An isolated broker still names itself as the leader or
- * coordinator, but the other brokers no longer list it. The client then takes its metadata from one of those.
- * A majority must respond, because the mirror may be on the isolated side of the network partition.
+ * coordinator, but the other brokers no longer list it. If the brokers' lists disagree, the client therefore takes its
+ * metadata from another broker. A majority must respond, because the mirror may be on the isolated side of the network
+ * partition.
  */
 export function avoidStaleBroker(source: ClusterClient): Promise<void> {
   return source.retry(async () => {

@@ -55,7 +55,7 @@ export class Workers<W extends Worker = Worker> {
   }
 }
 
-/** The mirror's periodic task offers this work on each of its ticks. */
+/** Returns a function to call on each tick. It starts the work if `intervalMs` has passed since the last run ended. */
 export function paced({ tasks }: Pick<MirrorContext, 'tasks'>, intervalMs: number): PacedTask {
   return tasks.paced({ name: 'mirror', isCritical: true, intervalMs })
 }

@@ -4,7 +4,7 @@ import type { SegmentChunk } from '@streambus/tiered-storage'
 import { RemoteMiss, type RemoteRange } from '../replica/remote-tier.ts'
 import { chunksOf, type OpenSegment, type SegmentCache, segmentsOf } from './segment-cache.ts'
 
-/** The read-ahead window is this multiple of the bytes that the reader has read so far. */
+/** The read-ahead window is this multiple of the bytes that the reader has read so far: 16 MiB after its first MiB. */
 const WINDOW_GROWTH = 16
 /** The largest read-ahead window: enough to hide 50 ms of store latency at about 1 GB/s. */
 const WINDOW_BYTES_MAX = 64 * 1024 * 1024

@@ -17,9 +17,10 @@ export function notMountedError({ url }: ObjectStore, remedy = 'Mount it again')
 }
 
 /**
- * Wraps a file store, whose mount point accepts writes even while the file system is unmounted. `put` resolves only if
- * the object is in the store `storeId`, and calls `onLost` if the owner file is missing or different. `list` and
- * `get` check it too: the collector would forget the cuts that an unmounted store hides, and later delete them.
+ * Wraps a file store, whose mount point accepts writes even while the file system is unmounted. Each operation checks
+ * that the owner file has `storeId`, and otherwise calls `onLost` and rejects. `put` needs that so that no object lands
+ * in the bare mount point. `list` and `get` need it because the collector would forget the cuts that an unmounted store
+ * hides, and later delete them. `get` checks only if the object is missing.
  */
 export function mountedStore(store: ObjectStore, storeId: string, onLost: () => void): ObjectStore {
   const requireOwner = async (): Promise<void> => {

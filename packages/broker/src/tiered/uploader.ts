@@ -104,7 +104,7 @@ export class Uploader {
   async #scanPeriodically(): Promise<void> {
     const { clock, settings } = this.#options
     const intervalMs = settings()['remote.log.manager.task.interval.ms']
-    // A short interval is also that of the scans, which may start slightly early.
+    // An interval of up to SCAN_MS is also that of the scans. Each scan is due then, even if it starts slightly early.
     const isRetentionDue = intervalMs <= SCAN_MS || clock.monotonicMs() - this.#lastRetentionCheckMs >= intervalMs
     if (isRetentionDue) {
       this.#lastRetentionCheckMs = clock.monotonicMs()

@@ -14,7 +14,11 @@ export interface Gap {
   readonly nowMs: number
 }
 
-/** Why a copy whose latest safe point is `point` must not cross the gap, or null if it may. */
+/**
+ * Returns why the copy must not cross the gap, or null if it may. `point` is the copy's latest safe point: a time at
+ * which the copy lacked no tombstone or marker that it needs. The source keeps later ones for `delete.retention.ms`.
+ * With 24 hours, and a safe point on Monday at 9:00, a gap is therefore harmless until Tuesday at 9:00.
+ */
 export function gapRisk(gap: Gap, point: SafePoint | undefined): string | null {
   const { offset, purgedOffset, nowMs } = gap
   const isReported = purgedOffset >= 0
@@ -23,13 +27,15 @@ export function gapRisk(gap: Gap, point: SafePoint | undefined): string | null {
   const tooLate =
     `the copy may have been more than delete.retention.ms (${retentionMs}) behind. ` +
     'Raise that setting at the source if a whole copy takes longer'
-  // Only a first copy can do without a tombstone, because the source may have removed its key's values beforehand.
+  // A purged offset beyond the copy's end means that the copy will lack tombstones. That can be harmless only in a
+  // first copy, where the source may also have removed the values of those keys before they were copied.
   if (point === undefined || purgedOffset > (point.firstCopy?.endOffset ?? -1)) return tooLate
   const { firstCopy, atMs } = point
   if (firstCopy !== undefined && offset < firstCopy.endOffset) {
     if (firstCopy.logId !== gap.logId && (isReported || nowMs >= firstCopy.timestampMs + retentionMs))
       return "the source's leader changed during the first copy, and each replica is compacted separately"
-    // A marker can expire below the purged offset, without raising it.
+    // An unchanged purged offset shows that no tombstone was removed during the first copy. A marker can be removed
+    // without raising that offset, so a copy with an open transaction still depends on the time.
     if (isReported && purgedOffset === firstCopy.purgedOffset && !gap.hasOpenTransaction) return null
   }
   return nowMs < atMs + retentionMs ? null : tooLate

@@ -4,7 +4,10 @@ import type { SafePoint } from '../../rpc/mirror/copy-shapes.ts'
 const SAMPLES_MAX = 64
 /** The time constant of the moving average of the copy rate. */
 const RATE_WINDOW_MS = 5_000
-/** A copy that has all records of a response this recent has no lag. An idle Fetch request waits 500 ms. */
+/**
+ * The lag is 0 if the copy has all records of the latest response, and that response is younger than this. The limit
+ * must exceed the 500 ms for which an idle source delays its response.
+ */
 const CURRENT_MS = 2_000
 
 /** The source's high watermark was `offset` at some time between `atMs` and `receivedMs`. */
@@ -31,6 +34,7 @@ export class CopyMeter {
     return this.#offsets === 0 ? null : this.#bytes / this.#offsets
   }
 
+  /** Adds a sample, and drops those that `lagMs` no longer needs. At 64 samples, every second one is dropped too. */
   sampled(sample: EndSample, highWatermark: number): void {
     const firstOffset = this.reachedBy(highWatermark)?.offset ?? 0
     const step = this.#samples.length < SAMPLES_MAX ? 1 : 2
@@ -60,7 +64,11 @@ export class CopyMeter {
     return this.#rate.bytesPerSecond * Math.exp(Math.min(0, this.#rate.atMs - nowMs) / RATE_WINDOW_MS)
   }
 
-  /** Until the copy reaches its first sample, the lag is estimated as the age of the newest copied record. */
+  /**
+   * The age of the newest sample whose records are all committed here. If the source ended at offset 500 eight seconds
+   * ago and at 900 now, a copy at 700 lags by 8 s. Until the copy reaches its first sample, the lag is estimated as the
+   * age of the newest copied record.
+   */
   lagMs(highWatermark: number, nowMs: number): number | null {
     const reached = this.reachedBy(highWatermark)
     if (reached !== undefined) {

@@ -99,7 +99,10 @@ async function convertLegacy(clock: Clock, fetched: readonly Fetched[]): Promise
   return converted
 }
 
-/** The first partition of a request that has records to fetch. The source returns its first batch at any size. */
+/**
+ * Finds the partition whose batch made a response exceed the quota. It is the first one in the request that has new
+ * records, because the source ignores the response's size limit only for that partition's first batch.
+ */
 export async function firstBehind(
   connection: Connection,
   { requested }: FetchRound
@@ -110,7 +113,7 @@ export async function firstBehind(
     try {
       return endOf(copy) > position.fetchOffset
     } catch {
-      // The partition's error is in the next response that is not withheld.
+      // The error can be ignored here, because the next Fetch response that is not withheld reports it.
       return false
     }
   })?.copy
@@ -165,7 +168,8 @@ function isCurrent({ copy, position }: Fetched): boolean {
 function forEachActive<T extends Fetched>(items: readonly T[], apply: (item: T) => void): void {
   for (const item of items) {
     try {
-      // A partition that skips one step must skip the later ones, even if the mirror is resumed in between.
+      // The mirror may be resumed before the next step, which must not append a response that this step has not
+      // checked. Without a route, the response is stale in all later steps.
       if (!item.copy.isActive) item.copy.route = null
       else if (isCurrent(item)) apply(item)
     } catch (error) {
@@ -245,7 +249,8 @@ async function explainOutOfRange(connection: Connection, fetched: readonly Fetch
   if (inRange.length === 0) return
   const settingOf = await describeSettings(connection, inRange, ['message.format.version'])
   forEachActive(inRange, ({ copy, position: { route, fetchOffset, lastFetchedEpoch } }) => {
-    // Kafka forgets the leader epochs of a topic that is set back to an old format.
+    // Kafka forgets the leader epochs of a topic that is set back to an old format, and then rejects every
+    // `lastFetchedEpoch`. So the copy stops sending it.
     if (LEGACY_FORMAT.test(settingOf(copy, 'message.format.version') ?? ''))
       copy.uncheckedEpoch = route?.leaderEpoch ?? null
     throw new Error(`the source has no offset ${fetchOffset} after leader epoch ${lastFetchedEpoch}`)

@@ -19,7 +19,10 @@ import { SourceQuota } from './source-quota.ts'
 import { CopyThrottle } from './throttle.ts'
 
 const CONGESTED_WAIT_MS = 5
-/** A loop that has caught up pauses between requests, so that it does not fetch and fsync each batch by itself. */
+/**
+ * A loop that has caught up pauses between requests, so that it does not fetch and fsync each batch by itself. With 200
+ * partitions, a response below 256 KiB is followed by a pause of 10 + 200 × 0.05 = 20 ms.
+ */
 const LINGER = { belowBytes: 256 * 1024, ms: 10, msPerPartition: 0.05 }
 const TASK_INTERVAL_MS = 200
 const THROTTLE_INTERVAL_MS = 2_000
@@ -151,7 +154,7 @@ export class LinkCopy {
     this.#otherLeaders = [...otherLeaders]
   }
 
-  /** A broker that does not respond may have lost its leaderships. */
+  /** True without a route, or if the request is overdue: a broker that does not respond may no longer be the leader. */
   #needsLookUp(copy: PartitionCopy): boolean {
     if (copy.route === null) return true
     const loop = this.#loops.get(this.#loopKeyOf(copy))
@@ -221,10 +224,11 @@ export class LinkCopy {
     if (round.bytes > 0) this.#throttle.received(round.bytes)
     for (const { copy, response } of round.fetched)
       if (response.records?.length && firstBatchOf(response.records) !== null) this.#moveToEnd(copy)
-    // A response for the last copied batch does not show that the next one is within the quota.
+    // A partition leaves its side lane once the source serves a request for new records. A request that only repeats
+    // the last copied batch does not count, because the next batch may still exceed the quota.
     const served = round.fetched.filter(({ copy, position }) => position.fetchOffset >= copy.replica.log.logEndOffset)
     const bytes = await applyFetched(this.#context, connection, round.fetched)
-    // Only now, because two loops must never have the same partition.
+    // Return them to lane 0 only after the append, because two loops must never fetch the same partition.
     if (lane > 0) for (const { copy } of served) this.#quota.served(copy)
     return bytes < LINGER.belowBytes ? LINGER.ms + Math.floor(LINGER.msPerPartition * copies.length) : 0
   }

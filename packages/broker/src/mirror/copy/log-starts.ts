@@ -22,7 +22,10 @@ export function isDeletionPending(image: MetadataImage, leader: Leadership): boo
   return replicatedLogStart(leader) < mirroredLogStart(image, leader.replica, 0)
 }
 
-/** The records that make each leader apply its `requiredLogStart`, because the mirror is about to be deleted. */
+/**
+ * The metadata records that make each leader delete up to its `requiredLogStart`. They accompany the deletion of the
+ * mirror, after which `followLogStarts` no longer runs.
+ */
 export function logStartRecords(context: MirrorContext, topic: TopicImage): MetadataRecord[] {
   const { image } = context
   if (hasTieredPartition(context, topic)) return trimRecords(image, topic)
@@ -33,7 +36,10 @@ export function logStartRecords(context: MirrorContext, topic: TopicImage): Meta
   })
 }
 
-/** Adds the trims that the cuts among `records` require, so that no backup has a cut without them. */
+/**
+ * A new cut can require a trim, which raises the log start of a tiered partition. Adds those trims to the same metadata
+ * batch as the cut, so that no backup has the cut without them.
+ */
 export function withTrims(context: MirrorContext, records: readonly MetadataRecord[]): MetadataRecord[] {
   const trims = records.flatMap(record => {
     if (record.type !== 'mirror-cut' || record.cut === null) return []

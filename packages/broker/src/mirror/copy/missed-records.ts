@@ -8,7 +8,10 @@ import { type MirrorContext, topicsOf } from '../context.ts'
 
 type Range = NonNullable<SourceLog['missed']>
 
-/** The missed range of a log that continues at `fetchOffset`. Returns `missed` itself if it is unchanged. */
+/**
+ * Extends the `missed` range by the offsets that the copy skips: a log that ends at 100 and continues at 150 misses 100
+ * to 149. The offsets below the copy's very first fetch do not count. Returns `missed` itself if it is unchanged.
+ */
 export function withSkippedOffsets(missed: Range | undefined, logEndOffset: number, fetchOffset: number): Range {
   const startOffset = logEndOffset === 0 ? fetchOffset : 0
   const range = missed ?? { fromOffset: startOffset, untilOffset: startOffset }

@@ -46,7 +46,10 @@ export class CopyFailure extends Error {
 export interface Route {
   readonly leaderId: number
   readonly leaderEpoch: number
-  /** Equal for two routes only if no other replica can have been the leader in between. */
+  /**
+   * Identifies the replica's log that the route reads. Replicas are compacted separately, so it changes whenever
+   * another replica may have been the leader.
+   */
   readonly logId: string
 }
 
@@ -68,7 +71,7 @@ export class PartitionCopy {
   route: Route | null = null
   failure: CopyFailure | null = null
   sourceStartOffset = 0
-  /** A leader epoch of the source in which it cannot check `lastFetchedEpoch`. */
+  /** While the source is in this leader epoch, requests omit `lastFetchedEpoch`, which the source cannot check. */
   uncheckedEpoch: number | null = null
   readonly #context: MirrorContext
   readonly #link: string
@@ -76,12 +79,16 @@ export class PartitionCopy {
   #error: string | null = null
   /** The connections on which the last copied batch was compared with the source's. All lead to one broker. */
   #comparedOn: readonly Connection[] = []
+  /**
+   * Compaction at the source removes a record in favor of a later one with its key. After a gap, the copy has those
+   * later records only once it reaches this offset, so no cut may end below it. Null before the first response.
+   */
   #consistentOffset: number | null = null
-  /** The source's log start when the copy began. Until then, the log has only fillers. */
+  /** The source's log start when the copy began. Below it, this log has only fillers (batches without records). */
   #initialStartOffset = 0
   /** When a Fetch response last showed that the source's log continues the copy. */
   #confirmedMs = 0
-  /** The last time at which the log had no record that a tombstone or marker could refer to. */
+  /** A safe point from the last time at which this log was empty, and so needed no tombstone or marker. */
   #emptyPoint: SafePoint | undefined
 
   constructor(context: MirrorContext, leader: Leadership, mirror: { link: string; sourceTopicId: string }) {
@@ -177,10 +184,11 @@ export class PartitionCopy {
     this.#requireEnd(highWatermark)
     const point = { atMs: position.sentMs, retentionMs: settings.log.deleteRetentionMs }
     const receivedMs = this.#context.clock.wallMs()
-    // A response that took longer than the long poll may describe an earlier state of the source.
+    // The source waits 500 ms at most, so a slower response was delayed and may describe an earlier state. One that
+    // took 2,000 ms counts as 1,500 ms old.
     this.#confirmedMs = this.#context.clock.monotonicMs() - Math.max(0, receivedMs - position.sentMs - FETCH_WAIT_MS)
     this.#meter.sampled({ ...point, offset: highWatermark, receivedMs }, this.replica.highWatermark)
-    // A new leader does not know which gaps its predecessor has crossed.
+    // A new leader does not know whether its predecessor has crossed a compaction gap, so it assumes one.
     this.#consistentOffset ??= log.logEndOffset > 0 ? highWatermark : 0
     const isSourceEmpty = position.fetchOffset > log.logEndOffset && highWatermark === position.fetchOffset
     const batches = selectBatches(isSourceEmpty ? fillerBefore(highWatermark) : records, log.logEndOffset)
@@ -191,6 +199,7 @@ export class PartitionCopy {
     if (skippedCount > 0 && !this.#canSkip(skippedCount)) return null
     if (batches.hasGap) this.#consistentOffset = Math.max(this.#consistentOffset, highWatermark)
     if (!isEmpty && skippedCount <= 0) return batches
+    // A log that is empty, or that skips ahead, starts a first copy. Its first gap cannot hide a needed tombstone.
     const source = { logId: position.route?.logId ?? '', endOffset: highWatermark, purgedOffset: response.purgedOffset }
     const firstCopy = { ...source, timestampMs: batches.timestampMs }
     this.#emptyPoint = { ...point, offset: log.logEndOffset, firstCopy }
@@ -214,7 +223,11 @@ export class PartitionCopy {
     throw new CopyFailure('missed-tombstone', `${loss}, because ${risk}`)
   }
 
-  /** What the metadata must have before `batches` are appended, or null if it has that and a recent safe point. */
+  /**
+   * Returns the entry to store in the metadata before `batches` are appended, or null if the stored one suffices. The
+   * next leader of this partition needs the entry: it has the source's leader epochs, the skipped offsets and the safe
+   * points (see `gapRisk`).
+   */
   sourceLogFor({ fetchOffset }: FetchPosition, batches: SourceBatches | null): SourceLog | null {
     const stored = this.#stored
     const epochs = withEpochStarts(stored.epochs, batches?.epochStarts ?? [], this.leader.epoch)
@@ -222,7 +235,8 @@ export class PartitionCopy {
     const point = this.#safePointAt(this.replica.highWatermark)
     if (epochs === stored.epochs && missed === stored.missed && !isRenewalDue(stored.safePoints.at(-1), point))
       return null
-    // The first safe point stays, for a replica that wins an unclean election with a shorter log.
+    // Keep the first safe point besides the latest. After an unclean election, the new leader's log may end below the
+    // latest one, which then does not apply to it.
     return { epochs, missed, safePoints: point ? [...stored.safePoints.slice(0, 1), point] : stored.safePoints }
   }
 
@@ -290,14 +304,20 @@ export class PartitionCopy {
     return this.#context.image.mirrors.sourceLogs.get(this.replica.topicId)?.get(this.replica.index) ?? NOTHING_STORED
   }
 
-  /** A new leader of the source may report a lower high watermark until its followers have fetched. */
+  /**
+   * Throws a retriable error if the source's high watermark is below the end of the copy. That proves no divergence,
+   * because a new leader of the source may report a lower high watermark until its followers have fetched.
+   */
   #requireEnd(highWatermark: number): void {
     const { logEndOffset } = this.replica.log
     if (highWatermark < logEndOffset)
       throw new Error(`the source's high watermark, ${highWatermark}, is below the end of the copy, ${logEndOffset}`)
   }
 
-  /** Appends nothing, because the source has not checked the leader epoch of the copy's last offset. */
+  /**
+   * Compares the last copied batch with the source's. Returns no batches to append, because the source checks
+   * `lastFetchedEpoch` only for the offsets below `fetchOffset`, and those omit the copy's last offset here.
+   */
   #compare({ fetchOffset, connection }: FetchPosition, sourceBatch: Buffer | null, highWatermark: number): null {
     const { log } = this.replica
     // The response had no space left for this partition.
@@ -321,9 +341,10 @@ export class PartitionCopy {
   }
 
   /**
-   * The source has deleted all copied records and some later ones, which may include tombstones and markers. Skipping
-   * them is safe once the copied records are deleted here too. `append` then ends their open transactions
-   * with markers in the skipped offsets.
+   * Whether the copy may now skip to the source's log start, which is beyond the end of the copy. The skipped offsets
+   * may have had tombstones and markers for copied records, so those records must be deleted here first (on a standby,
+   * as far as its cut allows). `append` then aborts each open transaction with a marker, which takes one skipped
+   * offset. Throws CopyFailure if the copy can never skip safely.
    */
   #canSkip(skippedCount: number): boolean {
     const { log, clientLogStart, settings } = this.replica
@@ -350,6 +371,7 @@ export class PartitionCopy {
   }
 }
 
+/** Whether to store a newer safe point. With a `delete.retention.ms` of 24 hours, that is every 3 hours. */
 function isRenewalDue(stored: SafePoint | undefined, latest: SafePoint | undefined): boolean {
   if (stored === undefined || latest === undefined) return stored !== latest
   const intervalMs = Math.min(stored.retentionMs, latest.retentionMs) / SAFE_POINTS_PER_RETENTION

@@ -79,7 +79,10 @@ export function fillerBefore(endOffset: number): Buffer {
   return fillerFor(endOffset - 1, endOffset, UNKNOWN_EPOCH)
 }
 
-/** The end of the offsets below the source's log start that `batches` leave unused. A log may start inside a batch. */
+/**
+ * The offset up to which the copy skips: the source's log start, or the base offset of the first batch if that is
+ * lower. If the source's log starts at 105, inside a batch with the offsets 100 to 109, the result is 100.
+ */
 export function skippedEnd(batches: Buffer, logStartOffset: number): number {
   const isFiller = readRecordCount(batches, 0) === 0 && readProducerId(batches, 0) < 0
   return isFiller ? logStartOffset : Math.min(logStartOffset, readBaseOffset(batches, 0))

@@ -5,7 +5,7 @@ import { metadataApi, ZERO_UUID } from '@streambus/protocol'
 import type { ClusterClient, TopicMetadata } from '@streambus/wire-client'
 import { CopyFailure, type PartitionCopy, type Route } from './partition-copy.ts'
 
-/** Metadata that contradicts the copy for less time than this may just be stale. */
+/** A broker of the source may have stale metadata, so a contradiction fails the copy only after this long. */
 const STALE_METADATA_MS = { recreated: 10_000, diverged: 300_000 }
 
 interface IndexedTopic extends Omit<TopicMetadata, 'partitions'> {

@@ -7,12 +7,18 @@ import type { MirrorProblem } from '../../rpc/mirror/status-shapes.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 
 const RESPONSE_BYTES_MIN = 16 * 1024
-/** The factors by which the size of responses follows the quota. */
+/**
+ * The mirror does not know its quota, so it adapts the size limit of responses. A withheld response lowers a limit of 4
+ * MiB to 1 MiB. A response that uses at least half of that limit raises it to 1.25 MiB.
+ */
 const SHRINK = 4
 const GROW = 1.25
 /** The number of connections to each broker of the source for partitions whose batches are withheld. */
 const SIDE_LANES = 4
-/** Longer than the window, in which other requests may have used up the quota. */
+/**
+ * A batch that is withheld for this long is reported as larger than the quota. Within the quota's window of 10 s, other
+ * requests may just have used the quota up.
+ */
 const STALLED_MS = 15_000
 /** The warning stays this long after a throttle time has ended. */
 const WARNING_MS = 30_000
@@ -59,7 +65,7 @@ export class SourceQuota {
       this.#responseBytes.set(brokerId, Math.floor(maxBytes * GROW))
   }
 
-  /** Moves a partition whose batch was withheld to the side lane with the fewest of `all`, unless it is in one. */
+  /** Moves a partition whose batch was withheld to the side lane with the fewest partitions, unless it is in one. */
   withheld(copy: PartitionCopy, all: readonly PartitionCopy[]): void {
     const nowMs = this.#clock.monotonicMs()
     const { sinceMs } = this.#setAside.get(copy) ?? {}

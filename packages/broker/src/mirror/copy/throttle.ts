@@ -17,8 +17,9 @@ export class CopyThrottle {
   }
 
   /**
-   * The brokers that are behind get equal shares of what the others leave unused. `otherBrokers` has the partitions
-   * that each one copies, or null if they are unknown.
+   * The brokers that are behind get equal shares of what the others leave unused. With a limit of 90 MB/s and three
+   * brokers, of which one has caught up and uses 10 MB/s, the other two get 40 MB/s each. `otherBrokers` has the
+   * partitions that each broker copies, or null if they are unknown.
    */
   update(limit: number | null, otherBrokers: readonly (readonly PartitionProgress[] | null)[]): void {
     const currentBrokers = otherBrokers.filter(partitions => partitions !== null && !partitions.some(isBehind))

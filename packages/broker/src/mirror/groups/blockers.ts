@@ -28,7 +28,10 @@ export function unknownGroups(error: unknown): Blocker {
   return blocker('groups-unknown', '', { cause: `group offsets cannot be imported: ${errorText(error)}`, remedy })
 }
 
-/** The group's coordinator omits, without an error, its offsets in a topic that the mirror's user may not describe. */
+/**
+ * Blocks a move if the mirror's user may not describe one of the topics. The group's coordinator omits the offsets in
+ * such a topic without an error, so the group would move without them.
+ */
 export async function topicDenial(
   source: ClusterClient,
   link: MirrorLink,
@@ -97,7 +100,7 @@ export async function scheduleBlockers(
   topics: ReadonlySet<string>
 ): Promise<Blocker[]> {
   if (!isShareGroup || state === 'denied' || (await source.any()).versionOf(listSchedulesApi) === null) return []
-  // A queue has no offsets until its first worker starts, so its topic is unknown.
+  // A queue has no offsets until its first worker starts. Its topic is unknown then, so all topics are checked.
   const queues =
     offsets.length === 0 ? topics : new Set(offsets.map(({ topic }) => topic).filter(name => topics.has(name)))
   const results = Array.from(queues, async topic => {

@@ -13,7 +13,10 @@ import { moveOf } from './local-groups.ts'
 /** A source other than Kafka may have the consumer protocol, but no group settings. */
 const UNSUPPORTED_ERRORS: ReadonlySet<string> = new Set(['INVALID_REQUEST', 'UNSUPPORTED_VERSION'])
 
-/** Kafka has had both group settings and this version since 4.0. An older broker logs an error for each request. */
+/**
+ * Infers this from ConsumerGroupDescribe v1, which Kafka 4.0 added along with group settings. Simply requesting the
+ * settings would make an older broker log an error each time.
+ */
 export async function hasGroupSettings(sender: Sender): Promise<boolean> {
   return ((await sender.versionOf(consumerGroupDescribeApi)) ?? 0) >= 1
 }

@@ -22,10 +22,10 @@ import type { GroupName } from './source-members.ts'
 const SOURCE_INTERVAL_MS = 5_000
 /** The first version of OffsetFetch that takes several groups. */
 const BATCHED_VERSION = 8
-/** An older source needs a request for each group. The periodic imports of all brokers send this many on average. */
+/** Below that version, each group needs its own request. This limits their average rate, over all brokers. */
 const REQUESTS_PER_SECOND = 100
 const CUT_INTERVAL_MS = 1_000
-/** How long a move is remembered although this cluster does not have the group. */
+/** A move may be forgotten once it is this old, if this cluster does not have the group. */
 const UNUSED_MOVE_MS = 120_000
 
 export class GroupSync {
@@ -117,7 +117,10 @@ export class GroupSync {
     return problems
   }
 
-  /** How long the periodic import pauses, so that the source gets `REQUESTS_PER_SECOND` from all coordinators. */
+  /**
+   * How long the periodic import pauses, so that the source gets `REQUESTS_PER_SECOND` from all coordinators. A broker
+   * with 10 of the 50 partitions of `__consumer_offsets` may send 20 a second, so after 500 groups it pauses for 25 s.
+   */
   async #pauseAfter({ link, groups, shards }: Snapshot): Promise<number> {
     const { source, coordinators } = this.#context
     if (groups.length === 0 || ((await source(link).any()).versionOf(offsetFetchApi) ?? 0) >= BATCHED_VERSION) return 0
@@ -141,8 +144,8 @@ export class GroupSync {
     const moves = new Map(image.mirrors.movedGroups.get(link.name))
     for (const [groupId, moved] of moves) {
       const group = groupsById.get(groupId)
-      // With the group still at the source, a deletion here is an offset reset, which an import must not undo.
-      // On a standby, it is how the operator returns the group to the primary.
+      // Forgetting a move resumes the import. If the source still has a group that was deleted here, the import would
+      // undo that offset reset. On a standby that is intended: the deletion returns the group to the primary.
       const mayForget = (link.isStandby || group === undefined) && clock.wallMs() - moved.movedMs >= UNUSED_MOVE_MS
       if (mayForget) forgettable.set(groupId, moved)
       if (moved.sourceOffsetSum === null && group !== undefined && group.state !== 'denied')

@@ -32,13 +32,13 @@ import { followsGroups, selectorOf } from './selection.ts'
 import { readGroups } from './source-groups.ts'
 
 const COORDINATOR_TIMEOUT_MS = 12_000
-/** Shorter than the timeout of an RPC. Reading thousands of groups can take longer, so the caller polls. */
+/** How long one RPC waits for a check. Checking thousands of groups can outlast the RPC timeout, so callers poll. */
 const POLL_MS = 3_000
 const RUNNING: MirrorProblem = { kind: 'running', subject: '', message: '' }
 /** How long a promotion waits for offsets that are about to arrive, such as those of a standby's next cut. */
 const CATCH_UP_MS = 3_000
 const CATCH_UP_RETRY_MS = 200
-/** A cut does not wait longer for a coordinator, and then lacks the sections of its queues. */
+/** How long a cut waits for a coordinator. After that, the cut lacks the state of that coordinator's queues. */
 const STAGE_TIMEOUT_MS = 1_500
 
 export class Groups {
@@ -123,8 +123,9 @@ export class Groups {
   }
 
   /**
-   * Makes the coordinators read the source's queues, for a cut whose offsets are read afterwards. They keep `needed`,
-   * the sections of earlier cuts. Resolves with undefined if one of the clusters cannot copy queues.
+   * Makes the coordinators read the state of the source's queues, before a cut reads its offsets. That state consists
+   * of *sections*: the progress in one partition, or the schedules. The coordinators keep the `needed` sections, which
+   * earlier cuts name. Resolves with undefined if one of the clusters cannot copy queues.
    */
   async stageQueues(
     link: MirrorLink,

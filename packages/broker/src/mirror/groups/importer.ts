@@ -21,7 +21,10 @@ import type { GroupName } from './source-members.ts'
 
 /** Keeps a batch of `__consumer_offsets` below 1 MiB, even with 4 KiB of metadata for each offset. */
 const OFFSETS_PER_BATCH = 200
-/** An unchanged offset is committed again after this fraction of its retention, so that it does not expire here. */
+/**
+ * An unchanged offset is committed again after this fraction of its retention, so that it does not expire here. With a
+ * retention of 7 days, that is about every 17 hours.
+ */
 const REFRESH_FRACTION = 0.1
 
 /** One read of the source's groups. */
@@ -39,7 +42,11 @@ export interface Snapshot {
 
 interface LastImport {
   readonly sequence: number
-  /** The oldest offset of each partition that waits for its records. A busy group's newest one would wait forever. */
+  /**
+   * For each partition, the oldest offset that was not imported because its records were not copied yet. The newest
+   * offset of a busy group is always ahead of the copy. If the copy is at 90 when the group commits 100, and at 110
+   * when it commits 120, the second import therefore writes 100.
+   */
   readonly deferred: ReadonlyMap<string, PartitionOffset>
 }
 
@@ -125,7 +132,7 @@ export class Importer {
       ? { ...original, offsets: offsetsInRange(image, link, original, await this.#endsOf(snapshot)) }
       : original
     const offsets = this.followedOffsets(link, group)
-    // Only these lose the progress of a share group beyond its start offsets.
+    // In these topics, only the start offsets of a share group are copied, so it would repeat later completed records.
     const mirrored = offsets.filter(({ topic: name }) => {
       const topic = image.topicByName(name)
       return isImported(link, topic) && !copiesQueues(topic)
@@ -249,7 +256,10 @@ export class Importer {
     return error === null ? this.#write(link, group, () => topics.flatMap(offsetsIn)) : rejected(group, error)
   }
 
-  /** `select` runs together with each write, so no move, promotion or newer import can come between them. */
+  /**
+   * Writes the offsets that `select` returns, in batches. `select` runs synchronously with each write, so that no move,
+   * promotion or newer import can make its result stale.
+   */
   async #write(link: MirrorLink, group: GroupName, select: (shard: GroupShard) => TopicOffset[]): Promise<Blocker[]> {
     const { image, coordinators, settings } = this.#context
     const { groupId } = group

@@ -42,7 +42,8 @@ export function followedTopics(
 ): (topic: string) => boolean {
   if (!runsHere(image, link, shard, groupId)) return () => true
   const moved = moveOf(image, link, groupId)
-  // The members may be the crashed consumers of a former primary, whose offsets do not match the cut's records.
+  // The group has not moved, so it runs here only because it has members or local state. A forced failover imports its
+  // offsets anyway: the members may be crashed consumers of a former primary, with offsets that do not match the cut.
   if (moved === undefined) return topic => isFailingOver(image.topicByName(topic))
   const laterTopics = new Set(moved.laterTopics)
   return topic => laterTopics.has(topic)
@@ -69,7 +70,7 @@ function isLocal(image: MetadataImage, link: MirrorLink, shard: GroupShard, grou
   if (group === undefined) return false
   if (!group.isEmpty || link.isStandby) return !group.isEmpty
   if (group.type !== 'share' && group.protocolTypeName !== '') return true
-  // A recopy leaves imported offsets in the saved topic.
+  // Offsets in a saved topic do not make the group local: they were imported before a recopy renamed that topic.
   return topicsInUse(image, shard, groupId).some(topic => topic.mirror === undefined && !isSavedTopic(topic))
 }
 
@@ -104,11 +105,11 @@ export function storeOffsets(
     if (group?.isEmpty === false) return { records: shard.share.states.reset(group, startOffsets), response: null }
     return { ...shard.share.alterOffsets(groupId, startOffsets), response: null }
   }
-  // The source's leader epochs are not those of the copied batches.
+  // The offsets get no leader epoch, because the copied batches have this cluster's epochs and not the source's.
   const commits = offsets.map(({ topic, partition, offset, metadata = '' }) => {
     return { topic: topic.name, topicId: topic.id, partition, offset, metadata, leaderEpoch: -1 }
   })
-  // Like a hidden topic, these topics may get offsets while members consume other topics.
+  // The group may have members that consume other topics. `isTopicHidden` permits the commit despite them.
   const result = shard.commitOffsets(groupId, ADMINISTRATOR, { commits, retentionMs: -1, nowMs, isTopicHidden: true })
   return { ...result, response: result.response.find(each => each !== 'NONE') ?? null }
 }

@@ -23,11 +23,11 @@ import { isImported, moveOf, runsHere, topicsInUse } from './local-groups.ts'
 import { followsGroups, isAwaited } from './selection.ts'
 import type { SourceGroup } from './source-groups.ts'
 
-/** Shorter than the timeouts of an RPC and of a client's request. */
+/** How long a move waits for the source. It is shorter than the timeouts of an RPC and of a client's request. */
 const SOURCE_TIMEOUT_MS = 3_000
 /** How often the retries of a waiting group's consumers may cause a read of the source. */
 const RECHECK_MS = 500
-/** With many waiting groups, each is checked less often, so that all of them cause 20 reads a second. */
+/** With many waiting groups, each is checked less often: 100 groups every 5 s, which is 20 reads a second. */
 const RECHECK_MS_PER_GROUP = 50
 const RECHECK_MS_MAX = 10_000
 /** More concurrent moves would queue at the source, until all of them time out. */
@@ -112,8 +112,9 @@ export class Mover {
   }
 
   /**
-   * Forgets the moves of those groups that this broker coordinates and lacks, once their deletion is committed.
-   * Meanwhile a request must move its group again, or an import could overwrite the offset that it commits.
+   * Forgets the moves of groups that were deleted on this coordinator, so that their offsets are imported again. Each
+   * move is first revoked in memory, which makes a new request move its group again. Otherwise that request could
+   * commit an offset, and the resumed import would overwrite it. The metadata changes once the deletions are committed.
    */
   async forgetDeleted(link: MirrorLink, moves: ReadonlyMap<string, MovedGroup>): Promise<void> {
     const { runtime, coordinator } = this.#context.coordinators.groups
@@ -143,7 +144,7 @@ export class Mover {
       })
   }
 
-  /** A group that uses no mirrored topic must not depend on the source. */
+  /** Whether the request needs no move: its group runs here already, or uses no mirrored topic. */
   async #isExempt(link: MirrorLink, { groupId, kind, topics }: GroupUse): Promise<boolean> {
     const { image, coordinators } = this.#context
     const { runtime, coordinator } = coordinators.groups
@@ -152,7 +153,8 @@ export class Mover {
     const moved = moveOf(image, link, groupId)
     const isRevoked = coordinator.gate.moveOf(link.name, groupId) !== moved
     if (runsHere(image, link, shard, groupId) && !isRevoked) {
-      // A consumer may join, because it fetches its offsets afterwards. A member of a share group does not.
+      // The group must move a second time before it reads a topic that was mirrored after its first move. A consumer
+      // may join before that, because its OffsetFetch comes here too. A member of a share group sends no OffsetFetch.
       const isUsed = (name: string): boolean =>
         kind !== 'join' && (topics.includes(name) || shard.share.find(groupId)?.isSubscribedTo(name) === true)
       return !moved?.laterTopics.some(name => isImported(link, image.topicByName(name)) && isUsed(name))
@@ -249,8 +251,9 @@ export function moveRecorder(
 }
 
 /**
- * Every client retries this error. librdkafka retries no other coordinator error of OffsetFetch. The message omits the
- * reason, which can name the source's brokers, or topics that the client may not describe.
+ * The error that makes a consumer wait. Every client retries it, and librdkafka retries no other coordinator error of
+ * OffsetFetch. The message omits the reason, which can name the source's brokers, or topics that the client may not
+ * describe.
  */
 function waitError({ name }: MirrorLink): CoordinatorError {
   const message = `the group cannot move to this cluster yet; see streambus mirror status ${name}`

@@ -29,7 +29,7 @@ export function offsetsInRange(
   })
 }
 
-/** Names the first such offset of a consumer group. It blocks nothing. */
+/** Warns of a consumer group's first offset that is beyond the source's end. The warning blocks nothing. */
 export function outOfRangeWarnings(
   image: MetadataImage,
   link: MirrorLink,
@@ -46,7 +46,7 @@ export function outOfRangeWarnings(
   return [{ kind: 'offset-out-of-range', subject: groupId, message }]
 }
 
-/** The end offset that the offset exceeds. Null if the partition does not exist, and undefined if neither is known. */
+/** The source's end offset, if `offset` is beyond it. Null if the source lacks the partition; otherwise undefined. */
 function exceededEnd(
   image: MetadataImage,
   { topic, partition, offset }: PartitionOffset,

@@ -24,7 +24,7 @@ import { copiesQueues, followedTopics, isImported, runsHere } from './local-grou
 import { selectorOf } from './selection.ts'
 import { SourceQueues, type SourceSection } from './source-queues.ts'
 
-/** After this time, a cut gets the previous read of the source. */
+/** How long a cut waits for a new read of the source. After that, it uses the previous read. */
 const STAGE_WAIT_MS = 1_000
 const NO_SCHEDULES = {
   partition: SCHEDULES_SECTION,
@@ -48,7 +48,10 @@ export class QueueImporter {
   readonly #source: SourceQueues
   /** The sections of the stored and the pending cuts, by digest. */
   #staged = new Map<string, Buffer>()
-  /** The version of each section that was imported last. A leader rewrites the state when it loads it for a metric. */
+  /**
+   * The version of each section that was imported last. Comparing the stored state instead would repeat the import,
+   * because a partition leader rewrites that state whenever it loads it, even for a metric.
+   */
   readonly #imported = new WeakMap<GroupShard, Map<string, string>>()
 
   constructor(context: MirrorContext) {
@@ -112,7 +115,7 @@ export class QueueImporter {
       if (target === null) return null
       const imported = this.#imported.get(shard) ?? new Map<string, string>()
       const version = `${target.digest} ${target.offset}`
-      // A reset in this cluster leaves the state without an owner.
+      // Skip a version that was imported already, unless an offset reset here has changed it, which clears `ownerId`.
       if (!isExact && imported.get(key) === version && shard.share.store.get(id)?.ownerId != null) return null
       const records = wantedRecords(shard, id, target)
       const result = records === null ? null : write(records)
@@ -230,13 +233,17 @@ function wantedRecords(
   const isAtOffset = offset === undefined || offset === progress?.startOffset
   if (bytes !== undefined)
     return isAtOffset && sectionDigest(shard, id) === digest ? null : startingAt(id, decodeSection(id, bytes), offset)
-  // Another coordinator has staged this cut, or none has. The older state still tells which later jobs are finished.
+  // This coordinator lacks the cut's section, for example after a failover. It keeps the older state, which still shows
+  // which later jobs are finished, and moves only the start offset.
   if (isAtOffset || progress === undefined) return null
   mark('a standby moves the start of a queue without its staged state')
   return startingAt(id, sectionRecords(shard, id), offset)
 }
 
-/** A cut's offset is newer than its sections. If it is outside their range, none of their details apply. */
+/**
+ * Gives a section the start offset of its cut, which was read later than the section. If the section covers the offsets
+ * 100 to 149, a start offset of 120 keeps the states of the jobs, and one of 160 discards them.
+ */
 function startingAt(
   id: SectionId,
   records: readonly QueueRecord[],

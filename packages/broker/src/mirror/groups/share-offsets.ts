@@ -37,7 +37,8 @@ export async function completedCount(source: ClusterClient, group: StartOffsets)
   return group.offsets.reduce((sum, each) => {
     const { end, lag } = backlogOf(group.groupId, each)
     if (end === null || lag === null) throw new Error(`partition ${each.partition} of ${each.topic} is offline`)
-    // An earlier release reports no count. The lag gives only a lower bound, because each new record raises it.
+    // With start offset 100, end offset 150 and a lag of 30, 20 records are completed. That is only a lower bound,
+    // because a new record raises the lag. So the source's own count is used too, which an earlier release lacks.
     return sum + Math.max(each.completedCount ?? 0, end - each.offset - lag)
   }, 0)
 }

@@ -108,7 +108,7 @@ export async function listAllGroups(source: ClusterClient): Promise<LocatedGroup
   return groups
 }
 
-/** Spares the source a list of all groups for each move. Null if the query needs that list. */
+/** Describes only the `known` groups, so that a move need not list all groups. Null if the query needs that list. */
 async function describeKnown(source: ClusterClient, { includes, known }: SourceQuery): Promise<ListedGroup[] | null> {
   if (includes !== undefined) return null
   const described = await readMembers(source, known).catch((error: unknown) => {
@@ -139,7 +139,7 @@ async function listStates(source: ClusterClient, query: SourceQuery): Promise<Li
   for (const [groupId, entries] of Map.groupBy(listed, each => each.groupId)) {
     const name = nameOf(entries[0] as LocatedGroup)
     const isEmpty = emptyIds.has(groupId) || entries.every(({ state }) => state === 'Empty')
-    // One of two brokers that list a group is its former coordinator.
+    // If two brokers list the group, one is its former coordinator, so the current one must be looked up.
     const coordinator = entries.length === 1 ? name.coordinator : undefined
     groups.set(groupId, { ...name, coordinator, state: isEmpty ? 'empty' : 'active' })
   }

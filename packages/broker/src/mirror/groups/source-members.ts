@@ -23,7 +23,7 @@ export interface Members extends GroupName {
 /** Returns one entry for each group, in no particular order. */
 export async function readMembers(source: ClusterClient, groups: readonly GroupName[]): Promise<Members[]> {
   const { share = [], other = [] } = Object.groupBy(groups, each => (each.isShareGroup ? 'share' : 'other'))
-  // One denied share group would fail a request for several.
+  // Each share group gets its own request, because one denied group would fail a request for several.
   const results = await Promise.all([otherMembers(source, other), pipelined(share, each => shareMembers(source, each))])
   return results.flat()
 }

@@ -8,7 +8,7 @@ import type { MirrorContext } from '../context.ts'
 import { errorText, isDenied } from '../link/copy-result.ts'
 import { deniedGroups } from './source-groups.ts'
 
-/** A queue with very many waiting jobs is read less often than the cuts are taken. */
+/** Limits the rate of reads: after 10 MB of changed state, the next read begins 5 s after the previous one. */
 const BYTES_PER_MS = 2_000
 /** A shorter failure, such as a failover of the source, needs no operator. */
 const FAILURE_GRACE_MS = 30_000

@@ -111,7 +111,8 @@ async function relevanceFilter(pass: Pass, rules: readonly AclRule[]): Promise<(
     return isSelected(resourceName) || findTopic(rule) !== undefined
   }
   const grants = rules.filter(rule => rule.permission === 'ALLOW' && isPattern(rule) && isRelevant(rule))
-  // A wildcard or prefixed ALLOW also applies to resources that are not mirrored, so it needs its exceptions.
+  // A wildcard or prefixed ALLOW also applies to resources that are not mirrored, so the DENY ACLs that restrict it are
+  // copied too. ALLOW on `*` without the DENY on `payroll` would expose a later topic `payroll` here.
   const isException = ({ resourceType, permission, resourceName: name }: AclRule): boolean =>
     permission === 'DENY' &&
     (link.isStandby || (resourceType === 'TOPIC' && (isBrokerManagedTopic(name) || !image.topicByName(name)))) &&
@@ -119,7 +120,10 @@ async function relevanceFilter(pass: Pass, rules: readonly AclRule[]): Promise<(
   return rule => isRelevant(rule) || isException(rule)
 }
 
-/** Selects the ACLs that apply only to promoted topics. Fencing the old topics must not lock clients out here. */
+/**
+ * Selects the ACLs that apply only to promoted topics. They are no longer copied, because the operator may now deny
+ * access to the source's topics, and that must not lock clients out here.
+ */
 function promotedFilter({ context, link }: Pass): (rule: AclRule) => boolean {
   const { image } = context
   const { promoted = [], other = [] } = Object.groupBy(topicsOf(image, link.name), ({ mirror }) =>

@@ -80,7 +80,7 @@ export async function checkPatterns(pass: Pass): Promise<CopyResult[]> {
   const pause = timeSlicer(context.clock, SLICE_MS)
   const findings: CopyResult[] = []
   for (const [field, text, names] of fields) {
-    // A flag such as (?i) also applies to the later alternatives.
+    // A flag such as (?i) also applies to the later alternatives, so a pattern with a flag is checked as a whole.
     for (const item of /\(\?[\w-]+\)/.test(text) ? [text] : patternAlternatives(text)) {
       await pause()
       const pattern = patternOfSetting(item)
@@ -133,8 +133,9 @@ export async function checkCuts(pass: Pass): Promise<CopyResult[]> {
 }
 
 /**
- * Like `copyTopics`, but a standby also reports each topic that this pass has not seen. A separate check of the ACLs
- * would miss a topic whose ACL is granted in between. A promotion needs no new cut, so ClusterAction is optional.
+ * Like `copyTopics`, but a standby also reports each selected topic that `copyTopics` could not see for lack of an ACL.
+ * Checking the ACLs afterwards would miss a topic whose ACL is granted in between. Without ClusterAction, such topics
+ * are unknown. That is no error here, because only cuts require it.
  */
 export async function copyAllTopics(pass: Pass): Promise<CopyResult[]> {
   const missing = (await missingTopics(pass)) ?? []

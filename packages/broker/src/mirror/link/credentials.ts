@@ -14,7 +14,7 @@ import { readProperties } from '../../config/read-properties.ts'
 const REGISTRY_PREFIX = 'schema.registry.'
 
 export interface CredentialsFile {
-  /** These functions reject unless the file lists the addresses, so no request can send a login to another server. */
+  /** Both functions reject unless the file lists the addresses, so that a mirror cannot send the login elsewhere. */
   forBrokers(addresses: readonly string[]): Promise<ClientSecurity | null>
   /** `login` is `USER:PASSWORD`, or ''. */
   forRegistry(url: string): Promise<{ readonly tls: ClientTls | null; readonly login: string }>
@@ -28,7 +28,7 @@ export function readCredentials(disk: Disk, directory: string, name: string | nu
   if (path.basename(name) !== name) throw invalid('the name must not be a path')
   const readFile = (subject: string, file: string): Buffer => {
     const location = path.isAbsolute(file) ? file : `${directory}/${file}`
-    // A failed open would count as a storage error.
+    // Check first, because a failed open would count as a storage error.
     if (!disk.exists(location)) throw invalid(`${subject} does not exist`)
     try {
       return readWhole(disk, location)

@@ -135,11 +135,15 @@ export function withInheritedCopies(image: MetadataImage, link: MirrorLink): Mir
   }
 }
 
-/** The removal clears the moved groups of an earlier mirror with this name, unless the new one continues its topics. */
+/**
+ * The records that create a mirror. A removal record comes first, which clears the moved groups of an earlier mirror
+ * with this name. It is omitted if the new mirror continues that mirror's topics.
+ */
 function creationRecords(image: MetadataImage, link: MirrorLink): MetadataRecord[] | ApiError {
   const creation = { type: 'mirror-link', name: link.name, link: withInheritedCopies(image, link) } as const
   const topics = topicsOf(image, link.name).filter(isReadOnly)
-  // Readers stop at a topic's cut, and only a standby advances it.
+  // Readers stop at a topic's cut, and only a standby advances it. So a mirror that continues the topics of a deleted
+  // one must be a standby exactly if that one was.
   const other = topics.find(({ mirror, cut }) => mirror.state === 'mirroring' && (cut !== undefined) !== link.isStandby)
   if (other !== undefined) {
     const remedy = `${link.isStandby ? 'omit' : 'add'} --standby, or delete its topics`

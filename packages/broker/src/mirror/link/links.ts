@@ -28,7 +28,7 @@ import { checkUsers, copyUsers } from './users.ts'
 
 /** How long a change waits for its findings. A mirror must be alterable while its source is unreachable. */
 const FINDINGS_TIMEOUT_MS = 4_000
-/** Shorter than the timeout of a forwarded registry request. */
+/** How long the lookup of an unknown schema id waits for a copy. A forwarded registry request times out later. */
 const REFRESH_TIMEOUT_MS = 3_000
 /** Thousands of topics take longer to create than a client waits, so the rest is created after the response. */
 const DISCOVERY_TIMEOUT_MS = 10_000
@@ -43,7 +43,7 @@ interface Task extends Step {
 }
 
 const TOPICS: Task = { resource: 'topic', intervalMs: 5_000, run: copyTopics }
-/** `Users` repeats this step, and reports more than its failures. */
+/** This step is not among the periodic tasks here, because the class `Users` repeats it, with a fuller report. */
 const USERS: Step = { resource: 'user', run: copyUsers }
 /** These steps copy nothing, and block no promotion. */
 const CHECKS: readonly Step[] = [
@@ -89,14 +89,14 @@ export class Links {
     const findings = await this.#survey(link, request.validateOnly ? null : FINDINGS_TIMEOUT_MS)
     const response = { sourceClusterId: link.sourceClusterId, findings }
     if (request.validateOnly) return { ...NO_ERROR, ...response }
-    // Consumers would decode the copied records with this cluster's schemas.
+    // If a schema id means another schema here, consumers would decode the copied records with the wrong schema.
     const conflict = findings.find(({ isConflict }) => isConflict && request.isNew)
     if (conflict !== undefined) {
       const remedy = "Or use --schema-registry-from none, and keep the source's registry for these topics"
       return { ...apiError('POLICY_VIOLATION', `${conflict.message}. ${remedy}`), ...response }
     }
     const result = await changeMetadata(context, () => definitionRecords(context.image, link, request))
-    // A client could otherwise auto-create a selected topic right after the response.
+    // Create the topics before the response, or a client could auto-create one of them right afterwards.
     if (result.errorCode === 0 && request.isNew)
       await waitAtMost(context.clock, DISCOVERY_TIMEOUT_MS, this.discover(link))
     return { ...result, ...response }

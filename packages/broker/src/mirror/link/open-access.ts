@@ -25,7 +25,7 @@ export function unguardedResources({ context, link }: Pass, rules: readonly AclR
     const guards = rules.filter(rule => rule.resourceType === type && matchesResourceName(rule, name))
     // A wildcard ACL of topics is copied, or reported as not copied.
     const isCopied = guards.some(rule => type === 'TOPIC' && rule.resourceName === '*')
-    // An ALLOW of everything for everyone would hide the problem without guarding anything.
+    // The message suggests an ACL to add. It skips an ALLOW of everything for all users, which would guard nothing.
     const guard = guards.find(
       each => !(each.principal === 'User:*' && each.operation === 'ALL' && each.permission === 'ALLOW')
     )

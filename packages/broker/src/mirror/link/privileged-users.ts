@@ -25,8 +25,9 @@ export async function readPrivilegedUsers(context: MirrorContext): Promise<Set<s
 }
 
 /**
- * Whether the source of a reverse mirror will reject its cuts once it has copied this cluster's SCRAM users, as its
- * promotion does. Without an authorizer, a cluster that stores secrets exports its metadata only to a super user.
+ * Whether the standby will reject the reverse mirror's cuts after a switch. Its promotion copies this cluster's SCRAM
+ * users. A cluster that has such secrets and no authorizer exports its metadata only to a super user, and cuts need
+ * that export.
  */
 export async function willNeedSuperUser(
   { settings, image, source }: MirrorContext,
@@ -34,7 +35,7 @@ export async function willNeedSuperUser(
 ): Promise<boolean> {
   // A standby without an authorizer copies no users from a primary that has one.
   if (settings()['authorizer.class.name'] !== '' || image.scramUsers.size === 0 || !link.copiesAcls) return false
-  // The same rule keeps this cluster from exporting its users, so the source cannot copy them.
+  // Without an authorizer or super users, this cluster exports no users either, so the standby cannot copy them.
   if (superUsersOf(settings()['super.users']).size === 0) return false
   const client = source(link)
   if (await hasAuthorizer(client)) return false

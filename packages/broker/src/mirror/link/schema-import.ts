@@ -66,7 +66,8 @@ export async function importSchemas(options: SchemaImport): Promise<CopyResult[]
   }
   const subjects = new Set(versions.map(({ subject }) => subject))
   const scopes = new Set([...(isFull ? subjects : changedSubjects)].flatMap(subject => [contextOf(subject), subject]))
-  // The config of a context, or of the registry, would also apply to the target's own subjects.
+  // Skip the config of a context (or of the registry) in which the target has subjects of its own: it would apply to
+  // those too.
   for (const { subject } of existing.values()) if (!subjects.has(subject)) scopes.delete(contextOf(subject))
   const queue = scopes.values()
   const copyConfigs = async (): Promise<void> => {
@@ -185,7 +186,7 @@ async function listVersions(
     for (const version of page) versions.set(keyOf(version), version)
     offset += page.length
   }
-  // A registry without contexts takes the wildcard for a literal prefix.
+  // A registry without contexts treats the wildcard as a literal prefix and finds nothing, so retry without it.
   return versions.size === 0 && prefix !== '' ? listVersions(registry, withDeleted, '') : versions
 }
 

@@ -10,7 +10,7 @@ import { avoidStaleBroker } from '../stale-brokers.ts'
 import { type CopyResult, copyResult, isDenied, missingAcl, type Pass } from './copy-result.ts'
 import { importSchemas } from './schema-import.ts'
 
-/** A full comparison takes several requests for each subject. */
+/** The interval between full comparisons, which take several requests for each subject. */
 const FULL_COMPARISON_MS = 60_000
 
 interface Comparison {
@@ -47,7 +47,7 @@ export class SchemaCopier {
     const { link, isDryRun } = pass
     const { image, clock } = pass.context
     if (link.schemaRegistry === 'none') return []
-    // A result without failures would tell a lookup or a cut that all schemas are here.
+    // Throw instead of returning no findings, which a lookup or a cut would take to mean that all schemas are here.
     if (!isDryRun && !isActive(image.mirrors.links.get(link.name))) throw new Error('the mirror is not running')
     const last = this.#comparisons.get(link)
     const isFullDue = last === undefined || clock.monotonicMs() - last.atMs >= FULL_COMPARISON_MS

@@ -11,7 +11,7 @@ import type { MirrorLink, TopicMirror } from '../../rpc/mirror/link-shapes.ts'
 import { type CopyResult, commit, copyResult, errorText, isDenied, missingAcl, type Pass } from './copy-result.ts'
 import { copiedSettings, settingRecords } from './topic-settings.ts'
 
-/** A command blocks the controller's event loop while it plans its topics. */
+/** Topics are created in batches, because a command blocks the controller's event loop while it plans them. */
 const TOPICS_PER_COMMAND = 100
 /** The first version of Metadata with authorized operations. */
 const OPERATIONS_SINCE = 8
@@ -78,7 +78,10 @@ function lacksId(pass: Pass, topic: SourceTopic): boolean {
   return idRecords(pass, topic).length > 0
 }
 
-/** The copy compares its last batch with the source's before it continues with the new id. */
+/**
+ * Stores the id that an upgrade has given the source's topic. The topic may also have been re-created, but the copy
+ * detects that: it compares its last batch with the source's before it continues.
+ */
 function idRecords({ context, link }: Pass, { name, topicId: sourceTopicId }: SourceTopic): MetadataRecord[] {
   const { id: topicId = '', mirror } = context.image.topicByName(name) ?? {}
   if (mirror?.link !== link.name || mirror.sourceTopicId !== ZERO_UUID || sourceTopicId === ZERO_UUID) return []

@@ -54,8 +54,9 @@ export function followedOriginOf(users: ClusterUsers, user: string): string | nu
 }
 
 /**
- * Omits the users that the source copies from this cluster, because a deleted one would otherwise return. During a
- * switch back, each cluster has the user as a copy of the other's, and omitting it would delete it in both.
+ * The source's users to copy. Omits those that the source itself copies from this cluster, because a user that is
+ * deleted here would otherwise return. The exception is a user that each cluster has as a copy of the other's, as
+ * during a switch back: omitting it would delete it in both.
  */
 export function sourceUserNames({ local, source }: UserComparison): string[] {
   return [...source.scramUsers.names()].filter(
@@ -74,7 +75,8 @@ export function copyRecords(comparison: UserComparison): Map<string, MetadataRec
     const isCopy = originOf(local, user) === source.clusterId
     // A privileged name gets no new credential, but the deletion of its copy still arrives.
     const mayChange = (isCopy || current === null) && (digest === null || !privileged.has(user))
-    // The new source has taken over from the copy's origin, for example in a failover to another standby.
+    // An orphan was copied from a cluster that this one no longer follows, as after a failover to another standby. It
+    // follows the new source if that has the same credentials.
     const isOrphan = !isCopy && originOf(local, user) !== null && followedOriginOf(local, user) === null
     const isAdopted = isOrphan && digest === current && !privileged.has(user)
     if ((mayChange && digest !== current) || isAdopted) changes.set(user, userRecords(comparison, user, digest))

@@ -44,7 +44,10 @@ const CREATE_HERE = 'create it here with `streambus user add NAME`'
 /** Lists the problems of the source's users that were last read, given this cluster's current users. */
 type Report = () => MirrorProblem[]
 
-/** A standby must be ready for every client. Other mirrors often serve only some of the source's users. */
+/**
+ * Whether a problem is only a warning. A missing user is one unless the mirror is a standby, which must be ready for
+ * every client. Other mirrors often serve only some of the source's users.
+ */
 export function isWarning({ isStandby }: MirrorLink, { kind }: MirrorProblem): boolean {
   const warnings = ['users-unknown', 'user-local', 'open-access', 'source-throttled', 'offset-out-of-range']
   return warnings.includes(kind) || (kind === 'user-missing' && !isStandby)
@@ -90,7 +93,7 @@ function periodicTask(context: MirrorContext): Task {
 /** Null if the mirror copies users. */
 function whyNotCopied({ image }: MirrorContext, { name, isStandby, copiesAcls }: MirrorLink): string | null {
   if (!isStandby) return `users are not copied; ${CREATE_HERE}`
-  // A copy could get the rights that this cluster's own ACLs grant to its name.
+  // Without the source's ACLs, a copied user would get the rights that this cluster's own ACLs grant to its name.
   if (!copiesAcls)
     return `users are copied only with ACLs; run \`streambus mirror alter ${name} --acls\`, or ${CREATE_HERE}`
   if (image.protocolVersion >= USER_COPY_VERSION) return null
@@ -119,7 +122,10 @@ export async function copyUsers(pass: Pass): Promise<CopyResult[]> {
   ]
 }
 
-/** A promotion needs no cut, and so needs ClusterAction only if a copy may be outdated or a user may be missing. */
+/**
+ * Whether a promotion must read the source's credentials, which requires ClusterAction. It must only if a copied user
+ * may be outdated, or a user may be missing.
+ */
 async function needsCredentials(pass: Pass): Promise<boolean> {
   const copies = [...pass.context.image.mirrors.userCopies.values()]
   if (copies.some(({ sourceClusterId }) => sourceClusterId === pass.link.sourceClusterId)) return true
@@ -175,7 +181,10 @@ function copyReport({ context, link }: Pass, comparison: UserComparison): Report
   return () => [...names.flatMap(user => copyProblem(comparison, user) ?? []), ...extraUsers(context, comparison)]
 }
 
-/** Such a user may have been deleted at the primary, and a failover or a switch would let it log in again. */
+/**
+ * Reports the users that only this cluster has. One may have been deleted at the primary, and a failover or a switch
+ * would let it log in again.
+ */
 function extraUsers(context: MirrorContext, { local, source, privileged }: UserComparison): MirrorProblem[] {
   const expected = new Set([...source.scramUsers.names(), ...privileged, ...localPrivilegedUsers(context)])
   const message =
@@ -229,7 +238,8 @@ async function readMissing({ context, link }: Pass): Promise<Report> {
   const { source, sourceUser, image } = context
   const sender = viaAnyBroker(source(link))
   if ((await sender.versionOf(describeUserScramCredentialsApi)) === null) {
-    // In KRaft mode, Kafka has no SCRAM before 3.5. Redpanda 24 has, so a source with passwords may have such users.
+    // A source without this API may have no SCRAM at all (Kafka in KRaft mode before 3.5), or users that it cannot list
+    // (Redpanda 24). Such users are assumed only if the mirror itself logs in with a password.
     if (sourceUser(link) === undefined) return () => []
     throw new Error("the source has no API that lists them; create its clients' users with `streambus user add`")
   }

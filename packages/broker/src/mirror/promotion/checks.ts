@@ -57,7 +57,7 @@ function topicCause({ name, mirror, partitions }: MirroredTopic, { link, ends }:
     const remedy = `on the cluster that was the standby, complete it with ${run('')}, or run ${run(' --cancel')}`
     return ['demoted', 'the topic is demoted for a switch', remedy]
   }
-  // This comes before a failure, whose message advises a new copy.
+  // Check this before the failure, whose message advises a new copy. A deleted topic cannot be copied again.
   if (source === undefined) {
     const remedy = `delete the copy with ${command('topic delete', name)}, or ${keep()}`
     return ['source-topic-deleted', 'the source has deleted the topic', remedy]

@@ -11,9 +11,12 @@ import type { MirrorContext, MirroredTopic } from '../context.ts'
 import { errorText } from '../link/copy-result.ts'
 import type { ProgressOf } from './checks.ts'
 
-/** The last offset may be a transaction marker. */
+/** The sample begins two offsets before the end, because the last offset may be a transaction marker. */
 const SAMPLED_OFFSETS = 2
-/** A serialized long or double may begin with a zero byte too. */
+/**
+ * A value with a schema id begins with a zero byte and the id. A serialized long can look the same: 2^24 reads as
+ * schema id 1. So values of this length prove nothing.
+ */
 const NUMBER_BYTES = 8
 
 /** The schema id in each topic's last sample, or null. A status reuses it, because it is requested every minute. */

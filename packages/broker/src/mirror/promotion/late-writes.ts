@@ -48,7 +48,7 @@ export class LateWrites {
   #observe({ id, mirror: { promotion, sourceTopicId } }: MirroredTopic, source: SourceTopic | undefined): void {
     const last = this.#observations.get(id)
     const ranges = (source?.endOffsets ?? []).map((end, index) => {
-      // A forgotten producer may have auto-created the topic again.
+      // If the topic has another id, a forgotten producer may have auto-created it again, and all its records are late.
       const start = source?.id === sourceTopicId ? (promotion?.endOffsets[index] ?? 0) : 0
       return { start, end: end ?? last?.ranges[index]?.end ?? start }
     })

@@ -12,10 +12,13 @@ import { listAllGroups } from '../groups/source-groups.ts'
 import { type Members, readMembers } from '../groups/source-members.ts'
 import { missingAcl } from '../link/copy-result.ts'
 
-/** Among thousands of groups, some are always rebalancing. Each must be seen stable only once. */
+/**
+ * How long to wait for a group's rebalance, which hides its topics. Among thousands of groups, some are always
+ * rebalancing, so each group needs to be stable only once during this time.
+ */
 const REBALANCE_WAIT_MS = 2_000
 const REBALANCE_POLL_MS = 250
-/** Other protocols, such as that of Schema Registry, only elect a leader. */
+/** The protocols of groups that read topics. Others, such as that of Schema Registry, only elect a leader. */
 const READING_PROTOCOLS: ReadonlySet<string> = new Set(['', 'consumer', 'share', 'streams'])
 const CONNECT_STORAGE = /config|offset|status/i
 
@@ -105,9 +108,9 @@ function subscribedTopic({ topics, patterns }: Subscription, candidates: Readonl
 }
 
 /**
- * One of the topics in which Kafka Connect's workers keep their state, by group id. The group protocol does not name
- * those topics, so their names must show it. A name with a group's id belongs to that group alone, unless the id is
- * a number.
+ * Guesses, by group id, one of the topics in which Kafka Connect's workers keep their state. The group protocol does
+ * not name those topics, so only their names can show it. `etl-offsets` belongs to the group `etl` alone, unless that
+ * id were a number. `connect-offsets` has no group's id, and counts for every group of workers.
  */
 function connectStorage(workers: readonly LocatedGroup[], topics: readonly string[]): Map<string, string> {
   const ids = workers.map(({ groupId }) => groupId).toSorted((a, b) => b.length - a.length)

@@ -192,7 +192,7 @@ export async function advance(
     if (problems.length > 0) return problems
   }
   const progressOf = indexProgress(await copier.progress(name))
-  // A promotion that has begun meanwhile may still lack its group offsets.
+  // End only the promotions in `topics`. One that has begun during the awaits above may still lack its group offsets.
   const startTimes = new Map(topics.map(({ id, mirror }) => [id, mirror.promotion.atMs]))
   const remaining = (): typeof topics =>
     topicsOf(image, name)

@@ -14,7 +14,10 @@ export function isPromoting(topic: TopicImage): topic is PromotingTopic {
   return topic.mirror?.state === 'promoting'
 }
 
-/** Whether a forced promotion of the whole mirror is in progress. A promoted topic may be of an earlier mirror. */
+/**
+ * Whether a forced promotion of the whole mirror is in progress. Topics that are promoted already do not count, because
+ * they may belong to an earlier mirror with this name.
+ */
 export function isEndingByForce(image: MetadataImage, name: string): boolean {
   return topicsOf(image, name)
     .filter(isPromoting)

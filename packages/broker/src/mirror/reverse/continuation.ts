@@ -13,7 +13,7 @@ import { savedTopicName, savedTopicRecords } from '../link/saved-topic.ts'
 import { newEpochRecords, rewindRecords } from './rewind.ts'
 import { epochBefore, type StandbyTopic } from './standby-topics.ts'
 
-/** The extra records of a partition that are searched for a transaction marker. */
+/** How many bytes of a partition's extra (uncopied) records are searched for a marker. Beyond that, one is assumed. */
 const SEARCHED_BYTES_MAX = 16 * 2 ** 20
 
 export type TopicChange = ReverseMirrorResponse['changes'][number]
@@ -41,7 +41,8 @@ export async function compare(context: MirrorContext, topic: TopicImage, standby
     if (logStartOffset > endOffset) return `partition ${index} starts beyond the copied records`
     if (retainedOffset >= 0 && logStartOffset > retainedOffset)
       return `partition ${index} has deleted records that the new primary retains`
-    // Each replica compacts by itself, and one that is offline cannot report how far it got.
+    // Compaction may have removed copied records in favor of extra ones, and a truncation would then lose both. Assume
+    // that it has, because each replica compacts by itself, and an offline one cannot report how far it got.
     if (highWatermark > endOffset && context.settingsOf(topic).isCompacted)
       return 'compaction may have replaced copied records with later ones'
     if (logStartOffset === endOffset || (sourceEpoch < 0 && !standby.isForced)) return null

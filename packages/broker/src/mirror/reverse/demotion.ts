@@ -43,12 +43,13 @@ export function demotionRecords(
 ): MetadataRecord[] | ApiError {
   const { name } = link
   const current = image.mirrors.links.get(name)
-  // If both clusters were promoted, nothing shows which promotion is the later one.
+  // The operator must choose the standby: if both clusters were promoted, nothing shows which promotion came later.
   if (current !== undefined && (current.sourceClusterId !== link.sourceClusterId || !isReversing(image, name))) {
     const remedy = `if that cluster is to become the standby, run ${command('-b PRIMARY mirror delete', name)}`
     return apiError('DUPLICATE_RESOURCE', `the source also has a mirror named ${name}: ${remedy}`)
   }
-  // The reverse mirror would take the topics for its own copies, and then be neither reversible nor deletable.
+  // A deleted mirror of this name may have left read-only topics. The reverse mirror would treat them as its own
+  // copies, and could then be neither completed nor deleted.
   const orphan = current === undefined ? topicsOf(image, name).find(isReadOnly) : undefined
   if (orphan !== undefined) {
     const remedy = `delete the topic there, or make it writable with ${command('-b PRIMARY mirror promote --force', name)}`

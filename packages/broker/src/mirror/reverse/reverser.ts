@@ -202,7 +202,7 @@ export class Reverser {
         'INVALID_REQUEST',
         `no switch is in progress, and this cluster is a standby: to make it the primary, run ${command('-b PRIMARY mirror switch', name)}, or ${command('-b PRIMARY mirror promote --force', name)} if the other cluster is lost`
       )
-    // The second removal forgets the mirror, which has copied nothing.
+    // The first removal keeps the mirror among `deletedLinks`. It has copied nothing, so the second one forgets it.
     return [...demotedTopics(image, name).map(releaseRecord), linkRemoval(name), linkRemoval(name)]
   }
 
@@ -222,7 +222,7 @@ export class Reverser {
   }
 }
 
-/** The operator knows the reverse mirror's source as the standby, or after a failover as the new primary. */
+/** Rewords a denial. Its "source" is the standby here, but the operator would take that word to mean the primary. */
 function reverseDenial({ message }: Pick<CopyResult, 'message'>): ApiError {
   const text = message.replace('at the source', 'in the cluster of --bootstrap')
   return apiError('POLICY_VIOLATION', `the reverse mirror: ${text}`)

@@ -20,7 +20,8 @@ export function newEpochRecords({
   return partitions.map(partition => {
     const { logStart } = partition
     const epochs = { leaderEpoch: partition.leaderEpoch + 1, partitionEpoch: partition.partitionEpoch + 1 }
-    // The leader may not have applied the log start of its election yet.
+    // A `logStart` names the leader epoch in which it applies. The leader may not have applied it yet, so it is carried
+    // over to the new epoch.
     const isPending = logStart?.leaderEpoch === partition.leaderEpoch
     const pending = isPending && { logStart: { offset: logStart.offset, leaderEpoch: epochs.leaderEpoch } }
     return { type: 'partition', topicId, ...partition, ...epochs, ...pending }

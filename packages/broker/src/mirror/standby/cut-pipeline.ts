@@ -21,9 +21,15 @@ import { backfillingTopics, Prerequisites } from './prerequisites.ts'
 import { readSourceCut, type SourceCut } from './source-cut.ts'
 
 const CUT_INTERVAL_MS = 1_000
-/** The pause after a cut is at least this multiple of its hold, so holds take at most 10 % of the time. */
+/**
+ * A cut *holds* (delays) the source's transaction commits. The pause after it is at least this multiple of the hold, so
+ * holds take at most 10 % of the time: a hold of 200 ms is followed by a pause of 1.8 s.
+ */
 const PAUSE_PER_HOLD = 9
-/** Large cuts are taken less often, because every broker fsyncs and applies their metadata records. */
+/**
+ * Large cuts are taken less often, because every broker fsyncs and applies their metadata records. After a cut of 500
+ * kB, the next one is taken 2 s later at the earliest.
+ */
 const METADATA_BYTES_PER_MS = 250
 const THROTTLE_MS_MAX = 10_000
 const PENDING_CUTS_MAX = 8
@@ -112,7 +118,8 @@ export class CutPipeline {
       })
       if (this.#isStopped) return
       await this.#prerequisites.require(link, topics, cut, backfilling)
-      // The oldest cuts stay, or a copy that always lags would never complete one.
+      // In a full list, the new cut replaces the newest. If it replaced the oldest, a lagging copy might never reach
+      // one.
       this.#pending = [...this.#pending.slice(0, PENDING_CUTS_MAX - 1), cut]
       void this.#store(link)
     } catch (error) {
@@ -135,7 +142,8 @@ export class CutPipeline {
     this.#isStoring = true
     try {
       const cut = await this.#newestCopiedCut(link)
-      // A backup's hold treats this like a transaction's commit, so the backup gets one cut with its group offsets.
+      // Store the cut like a transaction commit, which a backup delays or waits for. The backup then never has the cut
+      // without its group offsets.
       if (cut !== undefined) await this.#context.coordinators.transactions.hold.run('', () => this.#commit(link, cut))
     } catch (error) {
       if (error instanceof AssertionError) throw error

@@ -41,7 +41,8 @@ export function findBlocker(
         return { isPermanent: true, reason: `the source removed records of ${name} before they were copied` }
       if (consistentOffset === null || highWatermark < endOffset)
         blocker ??= { isPermanent: false, reason: `the copy of ${name} has not caught up` }
-      // A source that was restored from a snapshot can have other records in the same leader epoch.
+      // Equal offsets and epochs do not prove equal records, because the source may have been restored from a snapshot.
+      // So a Fetch response must have confirmed the copy since the cut was taken.
       if (confirmedAgeMs > cutAgeMs)
         blocker ??= { isPermanent: false, reason: `the copy of ${name} has not been compared with the source yet` }
     }

@@ -42,7 +42,7 @@ export interface SourceCutOptions {
   readonly source: WireSource
   readonly topics: readonly MirroredTopic[]
   readonly withSchemas: boolean
-  /** They were read before the cut began, so its records include all that they refer to. */
+  /** The queues' state. It was read before the cut began, so the cut has every record that this state refers to. */
   readonly queues?: readonly StagedSection[] | undefined
   readonly readGroups: () => Promise<readonly GroupOffsets[]>
   /** Receives the time for which the attempt has delayed the source's commits, even if it fails. */
@@ -67,7 +67,8 @@ export async function readSourceCut(options: SourceCutOptions): Promise<SourceCu
   const partitions = partitionsOf(metadata)
   const copied = partitions.filter(({ topicId }) => sourceIds.has(topicId))
   const isSourceStandby = copied.some(partition => cutOffsetOf(partition) >= 0)
-  // Lower bounds suffice for these offsets. Reading them first also avoids a hold while a leader is unreachable.
+  // These offsets may be older than the cut, so they are read before commits are held. An unreachable leader then also
+  // fails the attempt before it delays any commit.
   const [starts, stables] = await Promise.all([
     readOffsets(source, copied, 'start'),
     readOffsets(source, copied, 'stable')
@@ -84,7 +85,8 @@ export async function readSourceCut(options: SourceCutOptions): Promise<SourceCu
       if (step === 'schemas' && withSchemas) schemasEndOffset = await readSchemasEnd(source, stepPartitions)
       return step === 'data' ? readOffsets(source, stepPartitions, 'end') : []
     },
-    // Only a standby's stored cut needs this round trip. The caller finds new topics and partitions in `sourceTopics`.
+    // Read the metadata again only if the source is itself a standby, whose stored cut may have changed. The caller
+    // finds new topics and partitions in `sourceTopics`.
     readMetadata: async () => ({
       metadata: null,
       partitions: isSourceStandby ? partitionsOf(await source.metadata(false)) : partitions
@@ -170,7 +172,7 @@ function byTopic<T extends { readonly topicId: string; readonly index: number }>
   )
 }
 
-/** In a fixed order, like the groups. */
+/** Groups by topic id. The order is fixed, so that equal queues give an equal cut. */
 function queuesByTopic(sections: readonly StagedSection[]): Map<string, StagedSection[]> {
   const sorted = sections.toSorted((a, b) =>
     a.groupId === b.groupId ? a.partition - b.partition : a.groupId < b.groupId ? -1 : 1

@@ -31,7 +31,7 @@ export class Standby {
     return this.workers.byName.get(link)?.cutAgeMs ?? null
   }
 
-  /** Why a forced promotion of these topics, or with null of all, would not return to one whole cut. */
+  /** Why a forced promotion would not return the topics to one complete cut. A null `names` selects all topics. */
   async failoverWarnings(link: string, names: readonly string[] | null): Promise<MirrorProblem[]> {
     const hasCuts = topicsOf(this.#context.image, link).some(({ cut }) => cut !== undefined)
     return hasCuts ? this.warningsAt(link, names, await this.#parts.copier.progress(link)) : []

@@ -6,7 +6,7 @@ import { paced } from '../workers.ts'
 const SAMPLE_INTERVAL_MS = 5_000
 /** The checks of a promotion read the source, so they run less often. */
 const BLOCKERS_INTERVAL_MS = 60_000
-/** The catch-up rate is measured over this many samples. */
+/** The catch-up rate is measured over this many samples, which span 30 s. */
 const RATE_SAMPLES = 7
 
 interface MonitorOptions extends Pick<MirrorContext, 'clock' | 'tasks' | 'log'> {

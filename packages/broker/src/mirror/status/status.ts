@@ -19,7 +19,9 @@ import { summarize } from './summary.ts'
 
 /** The status is needed most while the source is down, so it does not wait for the source's client to give up. */
 const BLOCKERS_TIMEOUT_MS = 6_000
-/** With thousands of groups every check may take longer, so the status then reports the last one, up to this age. */
+/**
+ * With thousands of groups, every check may exceed that timeout. The status then has the last result, up to this age.
+ */
 const SLOW_CHECK_AGE_MS_MAX = 120_000
 
 interface StatusParts {

@@ -89,10 +89,13 @@ function totalOf(parts: readonly MirrorProgress[]): MirrorProgress {
   }
 }
 
-/** The copy rate alone would underestimate the time, because the source's producers keep adding records. */
+/**
+ * Uses the catch-up rate, because the source's producers keep adding records. With 600 MB left, a copy rate of 10 MB/s
+ * and producers that write 4 MB/s, the time left is 100 s and not 60 s.
+ */
 function timeLeftMs({ bytesLeft, bytesPerSecond }: MirrorProgress, catchUpRate: number | null): number | null {
   if (bytesLeft === null) return null
-  // A mirror that has caught up with a busy source always has some bytes in flight.
+  // A mirror of a busy source always has some bytes in flight, so one second's worth counts as caught up.
   if (bytesLeft <= (bytesPerSecond ?? 0)) return 0
   return catchUpRate !== null && catchUpRate >= 1 ? (bytesLeft / catchUpRate) * 1000 : null
 }

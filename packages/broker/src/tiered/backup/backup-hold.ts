@@ -33,6 +33,8 @@ export class BackupHold implements Hold {
     this.#highWatermark = replica.clientHighWatermark
     this.#lastStableOffset = replica.lastStableOffset
     this.#expiryMs = clock.monotonicMs() + HOLD_MS
+    // An attempt that has not uploaded what the previous one protected keeps the previous deadline. Otherwise an outage
+    // of the object store would stop retention until the disk is full.
     const isBehind = previous instanceof BackupHold && keptOffset < previous.#highWatermark
     this.#retainUntilMs = isBehind ? previous.#retainUntilMs : this.#expiryMs
     // Keep tombstones while the upload makes any progress: they are small, and purging them would restart the upload.

@@ -30,7 +30,10 @@ import { isInRuns } from './segment-runs.ts'
 export const GRACE_MS = 3 * 60_000
 const KEYS_PER_DELETE = 1_000
 const SLICE_MS = 5
-/** The delay until the next listing of the object store, per listed object. One list request returns 1,000 keys. */
+/**
+ * The delay until the next listing of the object store, per listed object. 100,000 objects take 100 list requests, and
+ * are listed every 50 minutes.
+ */
 const LISTING_MS_PER_OBJECT = 30
 /** Restore points younger than this are all kept. Older ones are thinned to one per period of this length. */
 const CUT_THINNING_MS = 15 * 60_000
@@ -93,7 +96,7 @@ export class StoreGarbageCollector {
   async #expireAll(): Promise<string[] | null> {
     const { keys, cuts, newestAgeMs } = this.#catalog
     const settings = this.#term.settings()
-    // `newestAgeMs` starts again with each controller.
+    // `newestAgeMs` starts again with each controller, so frequent failovers would keep the backup forever.
     const ageMs = Math.max(newestAgeMs, this.#term.runningMsSince(cuts.at(-1)?.atMs ?? Number.POSITIVE_INFINITY))
     const isBackupExpired =
       settings['remote.backup.interval.ms'] === 0 && ageMs > settings['remote.backup.retention.ms']
@@ -301,7 +304,8 @@ export interface CutRetention {
 /**
  * Returns the restore points older than the retention time, and most of those older than 15 minutes. `cuts` is sorted
  * oldest first, and the newest is always kept. Age is the sum of the gaps up to the newest restore point, and each gap
- * is capped, so neither a wall-clock jump nor a long outage expires the whole history at once.
+ * is capped, so neither a wall-clock jump nor a long outage expires the whole history at once. With a restore point
+ * every minute and a retention of 24 hours, an outage of three days adds only 30 minutes.
  */
 export function expiredCuts<T extends { readonly atMs: number }>(cuts: readonly T[], retention: CutRetention): T[] {
   const { retentionMs, intervalMs, newestAgeMs } = retention

@@ -6,7 +6,10 @@ import type { ControllerTerm } from './controller-term.ts'
 import { DOWNLOAD_ATTEMPTS_MAX } from './cut-catalog.ts'
 import type { Cutter } from './cutter.ts'
 
-/** These two limits bound the cost of requests and of egress, however large the backup is. */
+/**
+ * These two limits bound the cost of requests and of egress, however large the backup is. The next check follows 5
+ * minutes after a pack of 1 MiB, and 45 minutes after one of 16 MiB.
+ */
 const INTERVAL_MS_MIN = 5 * 60_000
 const BYTES_PER_DAY_MAX = 512 * 1024 * 1024
 const DAY_MS = 86_400_000
@@ -45,7 +48,7 @@ export class PackCheck {
     throw new StoreError('corrupt', `${key} in ${store.url} is corrupt: ${effect}`)
   }
 
-  /** The order is random, because each controller failover starts a new round. */
+  /** The order is random. Each controller failover starts a new round, so a fixed order might never reach the end. */
   async #nextKey(): Promise<string | undefined> {
     const { clock, prng } = this.#term
     const uses = await slicedResult(clock, this.#cutter.packUses(), SLICE_MS)

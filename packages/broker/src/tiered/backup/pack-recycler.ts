@@ -4,7 +4,10 @@ import { packKey } from '@streambus/tiered-storage'
 import type { ControllerTerm } from './controller-term.ts'
 import type { CutCatalog } from './cut-catalog.ts'
 
-/** An object is rewritten if less than this fraction is still referenced, and it has at least SPARSE_BYTES_MIN. */
+/**
+ * An object of at least SPARSE_BYTES_MIN is rewritten if less than this fraction is still referenced: a pack of 16 MiB,
+ * once less than 4 MiB of it are needed.
+ */
 const SPARSE_RATIO = 1 / 4
 const SPARSE_BYTES_MIN = 256 * 1024
 /** Old objects are rewritten together in periodic sweeps, so that long-lived data ends up in the same objects. */

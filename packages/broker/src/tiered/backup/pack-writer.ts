@@ -183,7 +183,8 @@ function readBatches(replica: Replica, fromOffset: number, { untilOffset, leader
     if (baseOffset < 0 || endOffset > segmentEnd || readMagic(bytes, at) !== MAGIC)
       throw corruptBatchError(replica, 'an invalid header', expectedOffset, segmentEnd)
     if (baseOffset < previousBatch.endOffset || endOffset <= fromOffset) {
-      // The batches overlap. Blame the previous batch's base offset if it followed a gap, and otherwise this batch's.
+      // The batches overlap, so one base offset is corrupt. If the previous batch followed a gap, its base offset is
+      // probably too high. Otherwise this batch's is too low.
       if (previousBatch.gapOffset >= 0)
         throw corruptBatchError(replica, 'an invalid header', previousBatch.gapOffset, previousBatch.endOffset)
       throw corruptBatchError(replica, 'an invalid header', expectedOffset, expectedOffset + endOffset - baseOffset)

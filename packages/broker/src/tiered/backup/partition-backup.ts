@@ -6,11 +6,14 @@ import type { PartitionEnd } from './backup-source.ts'
 /** Extents (uploaded byte ranges) of this size or more are never merged. */
 const MERGEABLE_BYTES_MAX = 4 * 1024 * 1024
 /**
- * An extent is merged with the extents after it once their total size is this multiple of its own. So a merge at least
- * quadruples its size.
+ * An extent is merged with the extents after it once their total size is this multiple of its own: an extent of 10 KiB,
+ * once 30 KiB follow it. So a merge at least quadruples its size, and each byte is uploaded only a few times.
  */
 const MERGE_RATIO = 3
-/** The log is uploaded again in full when its extents' total size exceeds twice the log's size by this much. */
+/**
+ * Compaction shrinks a log, but not its extents. The log is uploaded again in full when the extents exceed twice its
+ * size by this much: a log of 100 KiB, once its extents have more than 216 KiB.
+ */
 const REWRITE_SLACK_BYTES = 16 * 1024
 /** For this many restore points after a failed log read, uploaded extents are not read from the log again. */
 const UNREADABLE_CUTS = 100
@@ -42,8 +45,8 @@ export class PartitionBackup {
   #committedOffset = 0
   #leaderEpoch = -1
   /**
-   * No extent has a record whose tombstone is below this offset. It is the offset up to which the log had purged
-   * tombstones when the first extent was planned, or 0 if another leader may have added extents since.
+   * The offset up to which the log had purged tombstones when the first extent was planned. The records that those
+   * tombstones deleted were gone by then, so no extent has one. 0 if another leader may have added extents since.
    */
   #purgedOffset = 0
   /** True if a leader that uploaded extents had purged tombstones or transaction markers. */
@@ -111,8 +114,9 @@ export class PartitionBackup {
   }
 
   /**
-   * The offset up to which compaction may have removed tombstones for an upload from `fromOffset` to be valid. Beyond
-   * it, earlier extents could have a record whose tombstone the backup never gets.
+   * An upload from `fromOffset` is valid only if compaction has purged no tombstones beyond the returned offset.
+   * Suppose that an extent has a record at offset 50, and its tombstone at 120 is purged before the upload from 100. A
+   * restore would then bring the deleted record back.
    */
   purgeLimitAt(fromOffset: number): number {
     return Math.max(fromOffset, this.#purgedOffset)

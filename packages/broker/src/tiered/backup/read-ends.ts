@@ -114,7 +114,7 @@ function cutRequests(
     withDeadline: async requests =>
       (await waitAtMost(clock, CUT_HOLD.holdMsMax, requests)) ?? Promise.reject(timeoutError),
     async readEnds(partitions) {
-      // After the deadline, this request would overwrite the offsets that the next attempt protects from log cleanup.
+      // A request after the deadline could replace the next attempt's hold on the logs with that of this attempt.
       if (isReleased) throw timeoutError
       return holdEnds(options, partitions, pendingCommits)
     },

@@ -6,7 +6,7 @@ import { StoreError, type StoreErrorKind, type StoreRequest } from '@streambus/t
 import type { Stores } from '../stores.ts'
 import { type UploadTasks, uploadTasks } from './upload-tasks.ts'
 
-/** A smaller range costs the event loop about as much as a call, and is not worth the memory of a thread. */
+/** A smaller range stays on the event loop: reading it costs about as much as a call, and needs no thread's memory. */
 const WORKER_BYTES_MIN = 64 * 1024
 /** Low enough for the small logs of a simulation to have ranges on both sides of the limit. */
 const INLINE_BYTES_MIN = 512
@@ -32,7 +32,8 @@ export function workerUploads(onRequest: (request: StoreRequest) => void, clock:
     blockedMsMax: BLOCKED_MS_MAX
   })
   let fallbackUntilMs = Number.NEGATIVE_INFINITY
-  // The attempt still fails, because its PUT may yet arrive, so the retry needs another key.
+  // If the thread fails, later uploads use the event loop. This one is not repeated there under the same key, because
+  // the thread's PUT may still arrive.
   const onError = (error: unknown): never => {
     if (!(error instanceof StoreError)) fallbackUntilMs = clock.monotonicMs() + FALLBACK_MS
     throw error
