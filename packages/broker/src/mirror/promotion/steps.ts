@@ -1,4 +1,5 @@
 // The steps of a promotion. Any broker can run them, also while another one does.
+import { assert } from '@streambus/base'
 import { Errors } from '@streambus/protocol'
 import { sleep } from '@streambus/wire-client'
 import { type ApiError, apiError } from '../../controller/command-queue.ts'
@@ -133,6 +134,7 @@ async function progressAt(
 
 /** Stops copying the topics that have passed `check`. */
 export function beginChecked(context: MirrorContext, selection: Selection, checked: CheckResult): Promise<ApiError> {
+  assert(checked.blockers.length === 0, 'only a forced promotion begins despite blockers')
   const promotion = { atMs: context.clock.wallMs(), isForced: false, endsMirror: selection.topics === null }
   const checkedIds = new Set(checked.topics.map(({ id }) => id))
   return changeMetadata(context, () => {

@@ -2,7 +2,7 @@
 // choosing what to delete, this broker has the quorum confirm that it is still the active controller. An object that
 // was unreferenced then stays unreferenced, so the deletion is harmless however late it reaches the object store.
 
-import type { Clock } from '@streambus/base'
+import { assert, type Clock } from '@streambus/base'
 import { slicedResult } from '@streambus/base/scheduling'
 import {
   isPackKey,
@@ -85,6 +85,7 @@ export class StoreGarbageCollector {
         'corrupt',
         `${retainedCorruptKey} in ${store.url} is corrupt. No data is deleted until that cut expires or you delete it`
       )
+    assert(catalog.isFullyRead, 'data is deleted only after every restore point has been read')
     const segments = await slicedResult(clock, this.#garbageSegments(), SLICE_MS)
     await this.#delete(segments, key => this.#segments.sizes.delete(key))
     const packs = await slicedResult(clock, this.#garbagePacks(), SLICE_MS)

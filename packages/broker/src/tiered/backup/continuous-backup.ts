@@ -132,6 +132,7 @@ export class ContinuousBackup {
         await stores.own()
         await collector.collect()
       } catch (error) {
+        if (error instanceof AssertionError) throw error
         if (term.isCurrent()) reporter.collectFailed(error as Error)
       }
       dueMs = timeAfterIntervals(2)

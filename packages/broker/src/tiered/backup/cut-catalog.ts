@@ -127,10 +127,12 @@ export class CutCatalog {
     return corruptKeys
   }
 
-  /**
-   * Whether a restore point references this data object. Like `needsSegment`, it is valid only after `readAll` has
-   * found no corrupt restore point.
-   */
+  /** Whether the objects of every restore point are known, as after `readAll` has found no corrupt one. */
+  get isFullyRead(): boolean {
+    return [...this.#entries.values()].every(({ segments }) => segments !== null)
+  }
+
+  /** Whether a restore point references this data object. Like `needsSegment`, it is valid only if `isFullyRead`. */
   needsPack(key: string): boolean {
     const span = this.#packSpans.get(key)
     if (span === undefined) return false

@@ -316,6 +316,7 @@ export class Cutter {
 
   #cutPartitionOf(partition: PartitionWithEnd): CutPartition {
     const cutPartition = this.#backupOf(partition).save()
+    assert(cutPartition.endOffset === partition.end.endOffset, 'a restore point has the end offsets read for it')
     const segmentRuns = this.#segments?.get(partition.topic.id)?.get(partition.index)
     const { unmarkedProducerIds } = partition.end
     return { ...cutPartition, ...(segmentRuns && { segmentRuns }), ...(unmarkedProducerIds && { unmarkedProducerIds }) }
