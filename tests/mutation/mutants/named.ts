@@ -362,8 +362,8 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
   {
     id: 'f11',
     name: 'the directory of a replica that was removed and added is not recorded',
-    file: 'replica/replica-manager.ts',
-    within: '#update',
+    file: 'replica/replica-lifecycle.ts',
+    within: 'update',
     text: 'isUnrecorded && partition.leaderEpoch !== before.partitions[index]?.leaderEpoch',
     replacement: 'false'
   },

@@ -1,56 +1,32 @@
-// All replicas on this broker: looks them up, and opens, reconfigures and closes them as the metadata changes.
+// All replicas on this broker: looks them up, and passes metadata changes on to the parts that apply them.
 
-import { isDeepStrictEqual } from 'node:util'
-import { DiskError, mark, runBlocking } from '@streambus/base'
-import { findLastBatch, LOG_CONFIG_DEFAULTS, LogCorrupt, type LogDirectory } from '@streambus/storage-log'
-import type { TopicSettings } from '../config/topic.ts'
+import { DiskError, runBlocking } from '@streambus/base'
+import { findLastBatch, type LogDirectory } from '@streambus/storage-log'
 import { isHidden } from '../metadata/hidden-topics.ts'
-import type { DirectoryAssignment, MetadataImage, PartitionImage, Placement, TopicImage } from '../metadata/image.ts'
+import type { DirectoryAssignment, MetadataImage, Placement } from '../metadata/image.ts'
 import type { LogReport } from '../rpc/log-report.ts'
 import { ActiveReplicas, type Worklist } from './active-replicas.ts'
-import { type ApplySteps, withBlockingWaits } from './apply-steps.ts'
-import { limitsOf } from './bounds/limits.ts'
+import { withBlockingWaits } from './apply-steps.ts'
 import type { NotLeaderError } from './commit-queue.ts'
 import { DeltaRunner } from './delta-runner.ts'
-import { predatesUncleanElection } from './discarded-records.ts'
-import { type CorruptPartition, FaultyReplicas, type FaultyReplicasOptions } from './faulty-replicas.ts'
+import { type CorruptPartition, FaultyReplicas } from './faulty-replicas.ts'
 import { FollowerReader } from './follower-reader.ts'
-import {
-  applyRewind,
-  applyRole,
-  endFollowerReader,
-  type HostedPartition,
-  leaderIn,
-  type ReplicationHost,
-  type RoleHost,
-  type TopicEntry,
-  tryRewind
-} from './hosted-partition.ts'
-import { abortImportedTransactions } from './interrupted-transactions.ts'
+import { leaderIn, type ReplicationHost, type TopicEntry } from './hosted-partition.ts'
 import type { Leadership } from './leadership.ts'
 import { OFFLINE_REPORT, reportReplica, reportUnreadable } from './log-report.ts'
-import { pendingRewind, type RewindHost } from './mirrored/rewinds.ts'
-import { type DeletedTopicHandler, PartitionMissing, ReplicaLost } from './partition-locator.ts'
-import type { PartitionReporter } from './partition-reporter.ts'
+import { pendingRewind } from './mirrored/rewinds.ts'
+import type { DeletedTopicHandler } from './partition-locator.ts'
 import type { Replica } from './replica.ts'
+import { ReplicaLifecycle, type ReplicaLifecycleOptions } from './replica-lifecycle.ts'
 import { type RecoverySyncs, ReplicaOpener } from './replica-opener.ts'
 import { ReplicaRemover } from './replica-remover.ts'
-import { isNeeded, RetainedReplicas, type RetainedReplicasOptions } from './retained-replicas.ts'
+import { isNeeded, RetainedReplicas } from './retained-replicas.ts'
 import { type DirectorySwitch, switchDirectory } from './switch-directory.ts'
 import { TopicApplier } from './topic-applier.ts'
 
 export type { ReplicationHost }
 
-export interface ReplicaManagerOptions
-  extends RetainedReplicasOptions,
-    FaultyReplicasOptions,
-    Pick<RewindHost, 'onRewound'>,
-    Pick<RoleHost, 'onRemoteRestart' | 'onDivergedSaved'> {
-  readonly reporter: PartitionReporter
-  readonly onOffline: (topic: string, partition: number, error: Error) => void
-  /** Undefined if this broker has no inter-broker listener. */
-  readonly replication?: ReplicationHost
-}
+export type ReplicaManagerOptions = ReplicaLifecycleOptions
 
 export class ReplicaManager {
   /** The fsyncs of logs that were recovered after a crash. */
@@ -61,8 +37,6 @@ export class ReplicaManager {
   readonly #options: ReplicaManagerOptions
   readonly #topicsByName = new Map<string, TopicEntry>()
   readonly #topicsById = new Map<string, TopicEntry>()
-  /** Ids of topics with partitions that could not be opened because of a disk error. */
-  readonly #topicsToRetry = new Set<string>()
   /** The leaderships on which requests are waiting, or recently were. */
   readonly #leadersWithWaiters = new Set<Leadership>()
   /** Topics that set `flush.ms`. */
@@ -73,6 +47,7 @@ export class ReplicaManager {
   readonly #syncing: Worklist<Replica>
   readonly #opener: ReplicaOpener
   readonly #remover: ReplicaRemover
+  readonly #lifecycle: ReplicaLifecycle
   readonly #applier: TopicApplier
   readonly #deltaRunner = new DeltaRunner()
   #image: MetadataImage | null = null
@@ -92,8 +67,21 @@ export class ReplicaManager {
       isNeeded: topicId => this.#image !== null && isNeeded(this.#image, topicId),
       onDeleted: (path, topicId) => this.#remover.deleteLater(path, topicId)
     }
-    this.#opener = new ReplicaOpener(options, deletions, (...failure) => this.#takeOffline(...failure))
+    this.#opener = new ReplicaOpener(options, deletions, (...failure) => this.#lifecycle.takeOffline(...failure))
     this.recoverySyncs = this.#opener.recoverySyncs
+    this.#lifecycle = new ReplicaLifecycle(options, {
+      topicsByName: this.#topicsByName,
+      topicsById: this.#topicsById,
+      topicsWithFlushMs: this.#topicsWithFlushMs,
+      leadersWithWaiters: this.#leadersWithWaiters,
+      faulty: this.#faulty,
+      active: this.#active,
+      opener: this.#opener,
+      remover: this.#remover,
+      retained: this.retained,
+      image: () => this.#image,
+      isClosed: () => this.#isClosed
+    })
     this.#applier = new TopicApplier(options, {
       topicsByName: this.#topicsByName,
       topicsById: this.#topicsById,
@@ -101,9 +89,9 @@ export class ReplicaManager {
       remover: this.#remover,
       retained: this.retained,
       isClosed: () => this.#isClosed,
-      hasCorruptReplica: topic => topic.partitions.some(p => this.#isCorrupt(topic, p)),
-      update: topic => this.#update(topic),
-      deleteTopic: (entry, isRetained) => this.#deleteTopic(entry, isRetained)
+      hasCorruptReplica: topic => topic.partitions.some(p => this.#lifecycle.isCorrupt(topic, p)),
+      update: topic => this.#lifecycle.update(topic),
+      deleteTopic: (entry, isRetained) => this.#lifecycle.deleteTopic(entry, isRetained)
     })
   }
 
@@ -233,13 +221,13 @@ export class ReplicaManager {
   /** Resets the corrupt replicas that can no longer be elected, without waiting for another metadata change. */
   resetCorruptReplicas(): void {
     for (const { topicId, image, step } of this.corruptPartitions()) {
-      if (step === 'replace') this.#resetReplica(this.#topicsById.get(topicId) as TopicEntry, image)
+      if (step === 'replace') this.#lifecycle.resetReplica(this.#topicsById.get(topicId) as TopicEntry, image)
     }
   }
 
   /** Takes the replicas that cannot open a segment offline, until `retryOffline` can open all their segments. */
   closeUnopenableReplicas(): void {
-    for (const [{ topic, index }, error] of this.#faulty.unopenable()) this.#takeOffline(topic, index, error)
+    for (const [{ topic, index }, error] of this.#faulty.unopenable()) this.#lifecycle.takeOffline(topic, index, error)
   }
 
   in(directory: LogDirectory): Iterable<Replica> {
@@ -252,7 +240,7 @@ export class ReplicaManager {
   }
 
   switchDirectory(move: DirectorySwitch): ReturnType<typeof switchDirectory> {
-    const onOffline = (error: Error): void => this.#takeOffline(move.replica.topic, move.replica.index, error)
+    const onOffline = (error: Error): void => this.#lifecycle.takeOffline(move.replica.topic, move.replica.index, error)
     return switchDirectory(move, { onOffline, disk: this.#options.disk, opener: this.#opener, remover: this.#remover })
   }
 
@@ -337,19 +325,7 @@ export class ReplicaManager {
   /** Reopens the partitions that failed with a disk error. Corrupt ones stay offline. */
   retryOffline(): void {
     if (this.#image !== null) this.retained.retry(this.#image)
-    const topicIds = [...this.#topicsToRetry]
-    this.#topicsToRetry.clear()
-    for (const entry of topicIds.map(id => this.#topicsById.get(id))) {
-      if (entry === undefined) continue
-      // Use the latest image, because another broker may have been elected since.
-      const { image: topic } = entry
-      const settings = this.#options.settingsOf(topic)
-      for (const partition of topic.partitions) {
-        if (entry.partitions[partition.index] !== null) continue
-        entry.partitions[partition.index] = this.#opener.syncingNow(() => this.#open(entry, partition, settings))
-      }
-    }
-    if (topicIds.length > 0) this.onReopened?.()
+    if (this.#lifecycle.reopenFailed()) this.onReopened?.()
   }
 
   /**
@@ -379,221 +355,7 @@ export class ReplicaManager {
     return failure
   }
 
-  *#update(topic: TopicImage): Generator<void, void> {
-    const settings = this.#options.settingsOf(topic)
-    let entry = this.#topicsByName.get(topic.name)
-    if (entry === undefined) {
-      const { id, name } = topic
-      entry = {
-        id,
-        name,
-        image: topic,
-        reporter: this.#options.reporter.forTopic(name),
-        partitions: [],
-        partitionCount: 0
-      }
-      this.#topicsByName.set(topic.name, entry)
-      this.#topicsById.set(topic.id, entry)
-    }
-    const before = entry.image
-    const isUnchanged = this.#unchangedPartitions(entry, topic, settings)
-    entry.image = topic
-    entry.partitionCount = topic.partitions.length
-    if (settings.log.flushMs < LOG_CONFIG_DEFAULTS.flushMs) this.#topicsWithFlushMs.add(entry)
-    else this.#topicsWithFlushMs.delete(entry)
-    for (const partition of topic.partitions) {
-      const { index } = partition
-      const open = entry.partitions[index]
-      if (open != null && isUnchanged(open, partition)) continue
-      // Rewind an open replica in steps, because saving its void records may take long.
-      if (topic.rewinds !== undefined && open != null && !this.#isClosed) yield* tryRewind(open, topic, this.#options)
-      if (this.#isClosed) return
-      const hosted = entry.partitions[index]
-      if (!partition.replicas.includes(this.#options.nodeId)) {
-        if (hosted !== undefined) yield* this.#remove(entry, partition, hosted)
-      } else if (hosted === undefined) {
-        entry.partitions[index] = this.#open(entry, partition, settings)
-      } else if (this.#isCorrupt(topic, partition) && this.#faulty.repairStep(topic, partition, hosted) === 'replace') {
-        this.#resetReplica(entry, partition)
-      } else if (hosted === null) {
-        entry.partitions[index] = this.#reopenElsewhere(entry, partition, settings)
-      } else {
-        const isUnrecorded = partition.directories?.[partition.replicas.indexOf(this.#options.nodeId)] === ''
-        if (isUnrecorded && partition.leaderEpoch !== before.partitions[index]?.leaderEpoch)
-          this.#opener.reportLogDir(hosted.replica)
-        hosted.replica.updateSettings(settings)
-        hosted.replica.updateRemote(this.#remoteOf(entry.id, index))
-        entry.partitions[index] = this.#tryApplyRole(entry, hosted, partition)
-      }
-      yield
-    }
-  }
-
-  /** Finds the open replicas that a change of `topic` does not affect, so that one ISR change costs one replica. */
-  #unchangedPartitions(
-    entry: TopicEntry,
-    topic: TopicImage,
-    settings: TopicSettings
-  ): (hosted: HostedPartition, partition: PartitionImage) => boolean {
-    const before = entry.image
-    const previous = { ...before, partitions: null, settings: entry.settings }
-    entry.settings = settings
-    // A rewind that has failed is repeated with each change.
-    if (topic.rewinds !== undefined || !isDeepStrictEqual(previous, { ...topic, partitions: null, settings }))
-      return () => false
-    return ({ replica }, partition) =>
-      partition === before.partitions[partition.index] &&
-      replica.remote === this.#remoteOf(topic.id, partition.index) &&
-      !replica.needsResync
-  }
-
-  /** Deletes a replica that was reassigned, or quarantines it if the other replicas may lack its records. */
-  *#remove(
-    entry: TopicEntry,
-    { index, uncleanEpoch }: PartitionImage,
-    hosted: HostedPartition | null
-  ): Generator<void, void> {
-    const logs = hosted === null ? this.#remover.removablePathsOf(entry, index) : [hosted.replica.log]
-    const mustQuarantine = logs.some(log => predatesUncleanElection(this.#options.disk, log, uncleanEpoch))
-    const paths = this.#detach(entry, index, undefined)
-    if (mustQuarantine) this.#remover.quarantine(entry, index, paths)
-    else yield* this.#remover.deleteReplica(entry, index, paths)
-  }
-
-  /**
-   * Recreates a replica of a lost log directory in another one, to resync there. Waits until another replica leads and
-   * this one has left the ISR and the ELR, because the directory may come back with the last complete log. The replicas
-   * of an unmounted disk stay offline, because resyncing them could fill the other disks.
-   */
-  #reopenElsewhere(entry: TopicEntry, partition: PartitionImage, settings: TopicSettings): HostedPartition | null {
-    const { leader, replicas, isr, eligible = [] } = partition
-    const isReplaceable = leader >= 0 && ![...isr, ...eligible].includes(this.#options.nodeId)
-    if (!isReplaceable || !this.#opener.isLogDirLost(partition)) return null
-    return this.#open(entry, { ...partition, directories: replicas.map(() => '') }, settings)
-  }
-
-  #remoteOf(topicId: string, index: number): Replica['remote'] {
-    return this.#image?.remote.logOf(topicId, index) ?? null
-  }
-
   #isAssigned(topic: string, index: number): boolean {
     return this.#topicsByName.get(topic)?.partitions[index] !== undefined
-  }
-
-  /** Opens a replica and applies its role. Returns null if the replica is offline. */
-  #open(entry: TopicEntry, image: PartitionImage, settings: TopicSettings): HostedPartition | null {
-    const { index } = image
-    this.retained.addCandidate(entry.name, index)
-    try {
-      const remote = this.#remoteOf(entry.id, index)
-      for (const undeleted of this.retained.reinstate(entry.image, index)) this.#opener.recoverUndeleted(...undeleted)
-      const { addCorrupt: onCorruption, addSuspect: onOpenError } = this.#faulty
-      const options = { remote, onCorruption, onOpenError, onActive: this.#active.add }
-      const replica = this.#opener.open(entry, image, settings, options)
-      const hosted: HostedPartition = { replica, leadership: null, followedEpoch: -1, followerReader: null }
-      replica.updateRoles(image, this.#options.nodeId)
-      const openError = this.#faulty.checkSegments(replica)
-      if (openError === null) return this.#tryApplyRole(entry, hosted, image)
-      this.#closeForRecovery(entry, hosted, openError)
-      return null
-    } catch (error) {
-      // Corruption, a missing disk or a full one takes only this partition offline.
-      if (!(error instanceof LogCorrupt || error instanceof PartitionMissing || error instanceof DiskError)) throw error
-      if (error instanceof DiskError) this.#topicsToRetry.add(entry.id)
-      const isLost = error instanceof DiskError ? this.#faulty.needsNewCopy(image, error) : error instanceof ReplicaLost
-      if (error instanceof LogCorrupt || isLost) this.#faulty.addUnreadable(entry.id, image)
-      mark('a replica cannot be opened')
-      this.#options.onOffline(entry.name, index, error)
-      this.#faulty.addOffline(entry)
-      return null
-    }
-  }
-
-  /** Makes the replica leader or follower. Returns null if that takes it offline. */
-  #tryApplyRole(entry: TopicEntry, hosted: HostedPartition, image: PartitionImage): HostedPartition | null {
-    try {
-      Array.from(applyRewind(hosted, entry.image, this.#options))
-      hosted.replica.updateLimits(limitsOf(entry.image, image.index))
-      hosted.replica.updateMirror(entry.image, hosted.replica.clock)
-      applyRole(hosted, { ...image, undeletions: entry.image.undeletions }, this.#options, this.#leadersWithWaiters)
-      if (hosted.leadership !== null) abortImportedTransactions(hosted.leadership, entry.image)
-      return hosted
-    } catch (error) {
-      if (!(error instanceof DiskError || error instanceof LogCorrupt)) throw error
-      if (error instanceof LogCorrupt) this.#faulty.addUnreadable(entry.id, image)
-      // A failed truncation may have closed the replica already.
-      if (!hosted.replica.isClosed) this.#closeForRecovery(entry, hosted, error)
-      return null
-    }
-  }
-
-  #takeOffline(topic: string, index: number, error: Error): void {
-    const entry = this.#topicsByName.get(topic)
-    const hosted = entry?.partitions[index]
-    // `#tryApplyRole` handles a replica that is still being opened.
-    if (entry === undefined || hosted == null) return
-    entry.partitions[index] = null
-    this.#closeForRecovery(entry, hosted, error)
-  }
-
-  /**
-   * The replica stays offline until `retryOffline` reopens it with log recovery, which repairs a partly changed log.
-   */
-  #closeForRecovery(entry: TopicEntry, hosted: HostedPartition, error: Error): void {
-    this.#close(hosted, 'NOT_LEADER_OR_FOLLOWER')
-    this.#opener.requireRecovery(hosted.replica)
-    this.#topicsToRetry.add(entry.id)
-    this.#options.onOffline(entry.name, hosted.replica.index, error)
-    this.#faulty.addOffline(entry)
-  }
-
-  /** Closes all replicas of the topic before the generator first yields, then retains or deletes their files. */
-  *#deleteTopic(entry: TopicEntry, isRetained: boolean): ApplySteps {
-    this.#topicsByName.delete(entry.name)
-    this.#topicsById.delete(entry.id)
-    this.#topicsWithFlushMs.delete(entry)
-    entry.reporter.gone()
-    this.#faulty.forgetTopic(entry)
-    const open = entry.partitions.filter(hosted => hosted != null)
-    for (const hosted of open) this.#close(hosted, 'UNKNOWN_TOPIC_OR_PARTITION', isRetained)
-    this.#remover.forgetCleanerOffsets(entry.name)
-    if (!isRetained) return yield* this.#remover.deleteTopic(entry)
-    const replicas = open.map(({ replica }) => replica)
-    yield* this.retained.retain(replicas, replica => this.#opener.requireRecovery(replica))
-  }
-
-  #isCorrupt(topic: TopicImage, partition: PartitionImage): boolean {
-    return this.#options.replication !== undefined && this.#faulty.corruptLog(topic.id, partition.index) !== undefined
-  }
-
-  /** Quarantines a corrupt log and opens an empty one, which resyncs from the leader. */
-  #resetReplica(entry: TopicEntry, partition: PartitionImage): void {
-    const { index } = partition
-    mark('a corrupt replica is reset')
-    this.#remover.quarantine(entry, index, this.#detach(entry, index, null))
-    this.#faulty.forgetCorrupt(entry.id, index)
-    entry.partitions[index] = this.#open(entry, partition, this.#options.settingsOf(entry.image))
-  }
-
-  /** Closes a replica, marks it offline (null) or unassigned (undefined), and returns its directories. */
-  #detach(entry: TopicEntry, index: number, state: null | undefined): readonly string[] {
-    const hosted = entry.partitions[index]
-    const paths = this.#remover.removablePathsOf(entry, index)
-    entry.partitions[index] = state
-    if (state === null) this.#faulty.addOffline(entry)
-    if (hosted != null) this.#close(hosted, 'NOT_LEADER_OR_FOLLOWER')
-    return paths
-  }
-
-  #close(hosted: HostedPartition, error: NotLeaderError, keepsLogOpen = false): void {
-    const { replica, leadership } = hosted
-    endFollowerReader(hosted, error)
-    this.#opener.forget(replica)
-    this.#active.remove(replica)
-    this.retained.addCandidate(replica.topic, replica.index)
-    replica.markClosed()
-    leadership?.end(error)
-    this.#options.replication?.unfollow(replica)
-    if (!keepsLogOpen) replica.log.closeUnclean()
   }
 }
