@@ -13,8 +13,7 @@ import {
 import { ControllerApis } from '../controller/controller-apis.ts'
 import { type DescribedLogs, surveyLogs } from '../controller/log-survey.ts'
 import { Membership, type MembershipOptions } from '../controller/membership.ts'
-import { peerIdOf, type QuorumMember } from '../controller/quorum/metadata-quorum.ts'
-import { ProposalRefused } from '../controller/quorum/metadata-stream.ts'
+import { peerIdOf } from '../controller/quorum/metadata-quorum.ts'
 import { QuorumAdmin } from '../controller/quorum/quorum-admin.ts'
 import { QuorumNetwork, type QuorumNetworkOptions } from '../controller/quorum/quorum-network.ts'
 import { isReassigning } from '../controller/reassignment.ts'
@@ -40,31 +39,17 @@ import { AlterPartitionBatcher } from './alter-partition-batcher.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
 import { ClusterClock } from './cluster-clock.ts'
 import { ControllerClient, fenceProposals, onRejected } from './controller-client.ts'
+import { PeerStartup, type PeerStartupOptions } from './peer-startup.ts'
 import type { Connections, Peers, RoutedCluster, RoutedCommands } from './peers.ts'
-import { StartupWaits } from './startup-waits.ts'
 
 export interface NetworkPeersOptions
-  extends Omit<QuorumNetworkOptions, 'id' | 'handle' | 'onHandshake' | 'onConnection' | 'onPeerExited'>,
+  extends PeerStartupOptions,
+    Omit<QuorumNetworkOptions, 'id' | 'handle' | 'onHandshake' | 'onConnection' | 'onPeerExited'>,
     Pick<MembershipOptions, 'balance' | 'onQuorumLost'>,
     Pick<MemberContext, 'nodeId' | 'tasks' | 'sessionTimeoutMs'>,
     Pick<ReplicationOptions, 'limits' | 'events'> {
   readonly pool: BufferPool
-  readonly directoryId: string
-  /** Whether the port in `listen` is the default. If that port is in use, a single broker runs without it. */
-  readonly isDefaultPort: boolean
-  readonly onPortTaken: (error: Error | null, isNeeded: boolean) => void
-  /** Called when startup is waiting for a controller, whose election needs some of the voters in `others`. */
-  readonly onWaiting: (others: readonly QuorumMember[]) => void
-  /** Called when any other startup step is waiting for the cluster. */
-  readonly onSlowStep: (description: string) => void
-  /** Inter-broker addresses of cluster members. */
-  readonly seeds: readonly string[]
   readonly isJoining: boolean
-  /**
-   * Called once if this broker turns out to have formed a second, separate cluster. The callback must stop a running
-   * broker; a starting broker fails without its help.
-   */
-  readonly onSecondCluster: (problem: string) => void
   readonly reporter: ReplicationReporter
   /** Called when this broker has been decommissioned. */
   readonly onLeft: () => void
@@ -91,16 +76,6 @@ const RPC_TIMEOUT_MS = 5_000
 /** Bounds the controlled shutdown: if the other brokers do not respond, none of them can take over. */
 const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 3_000
 const FAILOVER_POLL_MS = 2
-/**
- * How long another process may hold this node id before startup fails. A dead machine's connections time out sooner.
- */
-const DUPLICATE_TIMEOUT_MS = 5_000
-const DUPLICATE_POLL_MS = 100
-/**
- * How long startup waits for a member's first handshake, which tells whether `cluster.voters.lost` has removed this
- * broker from the quorum.
- */
-const FIRST_HANDSHAKE_TIMEOUT_MS = 500
 
 export class NetworkPeers implements Peers, LogReportSource {
   readonly network: QuorumNetwork
@@ -111,6 +86,7 @@ export class NetworkPeers implements Peers, LogReportSource {
   readonly retentionTimeMs = (wallMs: number): number => this.clock.retentionTimeMs(wallMs)
   readonly #options: NetworkPeersOptions
   readonly #memberId: PeerId
+  readonly #startup: PeerStartup
   readonly #isrChanges: AlterPartitionBatcher
   readonly #proposalFences: AlterPartitionBatcher
   /** This field and the next are null until `connect`. */
@@ -121,12 +97,6 @@ export class NetworkPeers implements Peers, LogReportSource {
     ['clusterUptime', async () => this.clock.uptimeForPeerMs()],
     ['describeLogs', this.#describeLogs.bind(this)]
   ])
-  #beforeRetry = (): void => {}
-  /** Watches the startup steps; null before `start` and after `ready`. */
-  #startupWaits: StartupWaits | null = null
-  #firstHandshakeUntilMs = 0
-  #secondClusterError: Error | null = null
-  #isStopped = false
   /** Follower connections are rejected until `ready`. */
   #connections: Connections = { take: socket => void socket.destroy(), disconnectClients() {} }
 
@@ -148,6 +118,12 @@ export class NetworkPeers implements Peers, LogReportSource {
       others: () => [...(this.#localMetadata?.store.image.brokers.keys() ?? [])].filter(id => id !== nodeId),
       fetchWallClock: id => this.#fetchTime(id, 'wallClock'),
       fetchUptime: id => this.#fetchTime(id, 'clusterUptime')
+    })
+    this.#startup = new PeerStartup(options, {
+      network: this.network,
+      clusterClock: this.clock,
+      localMetadata: () => this.#localMetadata as LocalMetadata,
+      components: () => this.#connected
     })
     const broker = (brokerId: number) => this.#localMetadata?.store.image.brokers.get(brokerId)
     this.replication = new Replication({
@@ -202,7 +178,7 @@ export class NetworkPeers implements Peers, LogReportSource {
       handle: (name, args, _from, peerVersion) => serveRpc(name, args, call => this.#handle(call, peerVersion)),
       onConnection: (brokerId, socket, service) => this.#onConnection(brokerId, socket, service),
       onPeerExited: () => void this.#components?.membership.reconcile(),
-      onSecondCluster: problem => this.#onSecondCluster(problem)
+      onSecondCluster: problem => this.#startup.onSecondCluster(problem)
     })
   }
 
@@ -246,7 +222,7 @@ export class NetworkPeers implements Peers, LogReportSource {
     const liveness = new BrokerLiveness(context)
     const quorumAdmin = new QuorumAdmin({ quorum, clock, lastContactMs: member => liveness.lastContactMs(member) })
     const apis = new ControllerApis(context, liveness, quorumAdmin)
-    const beforeRetry = (): void => this.#beforeRetry()
+    const beforeRetry = (): void => this.#startup.beforeRetry()
     const client = new ControllerClient(context, { liveness, quorumAdmin, apis, beforeRetry })
     const lifecycle = new BrokerLifecycle(context, { routed: client.cluster, onLeft, onWaiting: onSlowStep })
     const onQuorumLost = (): void => {
@@ -266,92 +242,15 @@ export class NetworkPeers implements Peers, LogReportSource {
     this.#components = { liveness, apis, client, lifecycle, membership }
     const { routed } = client
     const register: RoutedCluster['register'] = registration =>
-      this.#startupStep(
+      this.#startup.step(
         'the active controller has not registered this broker yet',
         routed.cluster.register(registration)
       )
     return { ...routed, cluster: { ...routed.cluster, register } }
   }
 
-  async start(startLog: () => Promise<void>, checkCancelled: () => void): Promise<void> {
-    const { quorum } = this.#localMetadata as LocalMetadata
-    const { isDefaultPort, onPortTaken, onWaiting, seeds } = this.#options
-    const { membership, lifecycle, client } = this.#connected
-    const listenResult = await this.network.listen().catch((error: Error) => error)
-    if (listenResult instanceof Error && !isDefaultPort) throw listenResult
-    await startLog()
-    if (listenResult instanceof Error) {
-      // The default port is taken. Unless this broker is the only member, it listens on another port, which the other
-      // members learn when it connects to them.
-      const isNeeded = quorum.members.length !== 1
-      if (isNeeded) await this.network.listen(true)
-      onPortTaken(listenResult, isNeeded)
-    }
-    membership.start()
-    this.#watchStartup(checkCancelled)
-    if (quorum.status.voters.length === 0) {
-      const seedsText = seeds.length > 0 ? `through ${seeds.join(', ')}` : 'and cluster.join names no member'
-      const description = `no active controller has admitted this broker yet, ${seedsText}; a majority of the voters must be running`
-      await this.#startupStep(description, lifecycle.join(seeds))
-      // Connect to all members if the metadata log has arrived, because `join` stays connected to only one seed.
-      if (quorum.members.length > 0) this.network.follow(quorum.members)
-    }
-    lifecycle.rejoinWhenLeaderless(seeds)
-    let hasLogged = false
-    this.#beforeRetry = () => {
-      checkCancelled()
-      this.#throwIfSecondCluster()
-      this.#throwIfDuplicate()
-      if (!hasLogged) onWaiting(quorum.status.voters.filter(each => each.directoryId !== this.#options.directoryId))
-      hasLogged = true
-    }
-    await this.#startupStep(null, client.catchUp())
-    await this.#startupStep('the other brokers have not reported their clocks yet', this.clock.start())
-    if (quorum.hasRemovedLostVoters) await this.#startupStep('the lost brokers are not fenced yet', this.#fenceOthers())
-  }
-
-  #watchStartup(checkCancelled: () => void): void {
-    const { clock, onSlowStep } = this.#options
-    this.#firstHandshakeUntilMs = clock.monotonicMs() + FIRST_HANDSHAKE_TIMEOUT_MS
-    this.#startupWaits = new StartupWaits({
-      clock,
-      check: () => {
-        checkCancelled()
-        this.#throwIfSecondCluster()
-      },
-      onAborted: () => {
-        this.#connected.client.stop()
-        this.network.calls.close()
-      },
-      onWaiting: onSlowStep
-    })
-  }
-
-  /** Awaits one startup step under the watch of StartupWaits, which reports a slow step. */
-  #startupStep<T>(description: string | null, work: Promise<T>): Promise<T> {
-    return this.#startupWaits?.during(description, work) ?? work
-  }
-
-  #onSecondCluster(problem: string): void {
-    if (this.#secondClusterError !== null || this.#isStopped) return
-    this.#secondClusterError = new Error(problem)
-    this.#options.onSecondCluster(problem)
-  }
-
-  #throwIfSecondCluster(): void {
-    if (this.#secondClusterError !== null) throw this.#secondClusterError
-  }
-
-  /**
-   * Fences all other brokers after `cluster.voters.lost` has removed voters. Registration briefly removes this broker
-   * from each ISR, which would otherwise leave only permanently lost brokers in the ISR.
-   */
-  async #fenceOthers(): Promise<void> {
-    const { store, cluster } = this.#localMetadata as LocalMetadata
-    for (const { nodeId, isFenced } of store.image.brokers.values()) {
-      if (nodeId === this.#options.nodeId || isFenced) continue
-      await cluster.changeBrokerState({ nodeId, isFenced: true, isStopping: false })
-    }
+  start(startLog: () => Promise<void>, checkCancelled: () => void): Promise<void> {
+    return this.#startup.start(startLog, checkCancelled)
   }
 
   /** Releases an unused default port, which another broker on this machine needs for clients. */
@@ -440,37 +339,10 @@ export class NetworkPeers implements Peers, LogReportSource {
     return this.#components?.liveness.memberOf(brokerId) ?? ''
   }
 
-  async ready(connections: Connections): Promise<void> {
-    await this.#startupStep('a member is still connected to another process with this node id', this.#untilAccepted())
-    this.#connections = connections
-    this.#beforeRetry = () => {
-      if (this.#isStopped) throw new ProposalRefused('NOT_CONTROLLER', 'this broker is stopping')
-    }
-    await this.#startupStep('the active controller has not unfenced this broker yet', this.#connected.lifecycle.ready())
-    this.#throwIfSecondCluster()
-    this.#startupWaits?.stop()
-    this.#startupWaits = null
-  }
-
-  /**
-   * Waits for the first handshakes with other members, even if the quorum already has a majority. One of them may know
-   * that another process uses this node id, or that `cluster.voters.lost` has removed this broker.
-   */
-  async #untilAccepted(): Promise<void> {
-    const { clock } = this.#options
-    const isDialing = (): boolean => this.network.isDialing && clock.monotonicMs() < this.#firstHandshakeUntilMs
-    while (!this.#isStopped && (isDialing() || this.network.duplicateDetectedMs() !== null)) {
-      this.#throwIfDuplicate()
-      await sleep(clock, isDialing() ? FAILOVER_POLL_MS : DUPLICATE_POLL_MS)
-    }
-    this.#throwIfSecondCluster()
-  }
-
-  #throwIfDuplicate(): void {
-    if ((this.network.duplicateDetectedMs() ?? 0) < DUPLICATE_TIMEOUT_MS) return
-    const description = `broker ${this.#options.nodeId} is already running, and log.dirs has a copy of its data`
-    const remedy = 'stop the other process, or use `streambus restore` to turn the copy into a separate broker'
-    throw new Error(`${description}: ${remedy}`)
+  ready(connections: Connections): Promise<void> {
+    return this.#startup.ready(() => {
+      this.#connections = connections
+    })
   }
 
   leaderOf(topic: string, index: number): number | null {
@@ -548,8 +420,7 @@ export class NetworkPeers implements Peers, LogReportSource {
   }
 
   stop(): void {
-    this.#isStopped = true
-    this.#startupWaits?.stop()
+    this.#startup.stop()
     this.clock.stop()
     this.#components?.lifecycle.stop()
     this.#components?.membership.stop()
