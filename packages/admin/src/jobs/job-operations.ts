@@ -44,10 +44,9 @@ export interface JobPlan {
   apply(): Promise<string>
 }
 
-const REDRIVE_WARNING = 'Every group of the topic receives the redriven job, also those that have completed it.'
 const RETRIES_WARNING = 'Every group of the topic receives a retried job, also those that have completed it.'
 const DISCARD_WARNING = 'A discarded job does not run again, unless you retry it by itself or redrive its letter.'
-const OVERLAP_WARNING = 'Later occurrences of its schedule can overlap the redriven job, even with skipIfUnfinished.'
+const OVERLAP_WARNING = 'Later occurrences of its schedule can overlap the retried job, even with skipIfUnfinished.'
 const BLOCKED_WARNING = 'The job is blocked, for example by an earlier job with its key. Its time does not change that.'
 const LOCK_HINT = 'a worker holds it, or has lost its lock and may still start it'
 
@@ -118,7 +117,7 @@ export class JobOperations {
     }
     await redrive(true)
     const effect = 'added again as a new job'
-    const warnings = [REDRIVE_WARNING, ...(SCHEDULE_GROUP_HEADER in job.headers ? [OVERLAP_WARNING] : [])]
+    const warnings = [RETRIES_WARNING, ...(SCHEDULE_GROUP_HEADER in job.headers ? [OVERLAP_WARNING] : [])]
     return { action: 'redriven', jobs: [job], effect, warnings, apply: () => redrive(false) }
   }
 

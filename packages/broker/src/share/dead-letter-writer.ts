@@ -27,7 +27,7 @@ const HOPS_MAX = 8
 
 const CAUSE_MESSAGES: Readonly<Record<ArchiveCause, string>> = {
   rejected: 'A worker rejected the record.',
-  exhausted: 'The record reached share.delivery.count.limit.',
+  exhausted: 'The record reached share.delivery.count.limit. Its last consumer sent no error, and may have crashed.',
   invalid_delay: 'The streambus.delay.ms header is invalid.'
 }
 

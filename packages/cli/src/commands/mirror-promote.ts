@@ -118,7 +118,7 @@ function forcedLossText(status: MirrorStatus | undefined, { blockers }: PromoteM
   const age = status.cutAgeMs === null ? 'whose age is unknown' : `taken ${formatDuration(status.cutAgeMs)} ago`
   const emptyCount = blockers.filter(({ kind }) => kind === 'no-cut').length
   const emptied = emptyCount === 0 ? '' : `, and EMPTIES ${counted(emptyCount, 'topic')} without a cut`
-  return `--force returns to the stored cut, ${age}${emptied}. A job queue does not keep its ${partsNotKept('standby')}`
+  return `--force returns to the stored cut, ${age}${emptied}. Not kept of a job queue: ${partsNotKept('standby')}`
 }
 
 /** Plain names are not read as a regular expression, in which a dot could select another topic. */

@@ -16,7 +16,7 @@ const QUEUE_PARTS = {
   /** Which finished jobs are dead, cancelled, skipped or deleted, and how many. */
   outcomes: 'outcomes of finished jobs',
   /** The starts that the rate limit has permitted in its current period. */
-  rateLimit: 'rate limit'
+  rateLimit: 'rate limit count'
 } as const
 type QueuePart = keyof typeof QUEUE_PARTS
 
@@ -53,7 +53,7 @@ export function isQueueRecord(record: GroupRecord | null): record is QueueRecord
 
 /** The operation keeps the part. If it cannot in one case, such as a topic that was not selected, it says so itself. */
 const KEPT = null
-const UNKNOWN = 'they are unknown'
+const UNKNOWN = 'they become unknown'
 const NEW_PERIOD = 'a new period begins'
 
 /** For each operation and part: KEPT, or what the user must expect instead. */
@@ -119,7 +119,7 @@ const QUEUE_OPERATIONS = {
     schedules: 'the application declares them',
     deadLetters: 'use a backup',
     outcomes: 'use a backup',
-    rateLimit: 'the workers set it'
+    rateLimit: 'the workers set the limit'
   }
 } as const satisfies Record<string, Record<QueuePart, string | typeof KEPT>>
 
