@@ -5,7 +5,14 @@ import { ConfigResourceType } from '@streambus/admin'
 import { type AdminAddress, isLoopback, UnreachableError } from '@streambus/admin/monitoring'
 import type { Clock } from '@streambus/base'
 import { describeConfigsApi, Errors, metadataApi } from '@streambus/protocol'
-import { type Address, Connection, parseBootstrap } from '@streambus/wire-client'
+import {
+  type Address,
+  Connection,
+  DEFAULT_PORT,
+  formatAddress,
+  parseBootstrap,
+  WireError
+} from '@streambus/wire-client'
 import { bootstrapAddresses } from './cluster.ts'
 import type { GlobalOptions } from './io.ts'
 import { UsageError } from './usage-error.ts'
@@ -46,20 +53,31 @@ async function locate({ options, io }: AdminPortLookup): Promise<AdminPort> {
   if (admin !== undefined) return availablePort(adminAddress(admin, "HOST:PORT or 'none'"))
   const addresses = bootstrapAddresses(bootstrap)
   const limitMs = Math.min(timeout, LOOKUP_TIMEOUT_MS)
+  const failures: unknown[] = []
   for (const address of addresses) {
     const limits = { connectTimeoutMs: limitMs, requestTimeoutMs: limitMs, security: options.security ?? null }
     const connection = await Connection.open({ address, clientId: CLIENT_ID, clock: io.clock, ...limits }).catch(
-      () => null
+      error => void failures.push(error)
     )
     // A command that needs the Kafka port reports this failure itself.
-    if (connection === null) continue
+    if (connection === undefined) continue
     try {
       return await reachableAdminPort(address, await listenerOf(connection, address).catch(() => null))
     } finally {
       connection.destroy()
     }
   }
-  return availablePort({ host: addresses[0]?.host ?? '127.0.0.1', port: ADMIN_PORT })
+  return guessedPort(addresses[0] as Address, failures[0])
+}
+
+/**
+ * The default admin port may still respond while the broker starts, hangs or rejects the login. But if nothing listens
+ * on a Kafka port other than the default, the default admin port may belong to another broker on that host.
+ */
+function guessedPort(broker: Address, failure: unknown): AdminPort {
+  if (broker.port !== DEFAULT_PORT && failure instanceof WireError && failure.failure === 'refused')
+    return unavailablePort(`is unknown, because no broker listens on ${formatAddress(broker)}`)
+  return availablePort({ host: broker.host, port: ADMIN_PORT })
 }
 
 /** Like `findAdminPort`, for commands that require the port. Throws UnreachableError. */

@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import net from 'node:net'
 import { nodeClock } from '@streambus/base/node'
 import { freePort, startBroker, startCluster, type TestBroker } from '@streambus/testkit'
 import { formatAddress } from '@streambus/wire-client'
@@ -87,9 +89,19 @@ describe('without --admin, the admin port', () => {
     expect([exitCode, stderr]).toEqual([3, expect.stringContaining('Apache Kafka has no admin port')])
   })
 
-  it('defaults to port 8080 of the bootstrap host if no broker responds', async () => {
-    const bootstrap = formatAddress(await refusingPort())
-    const context = { options: { bootstrap, timeout: 1_000 }, io: { clock: nodeClock } }
-    expect(await findAdminPort(context)).toMatchObject({ address: { host: '127.0.0.1', port: 8080 } })
+  const portFor = (bootstrap: string) =>
+    findAdminPort({ options: { bootstrap, timeout: 1_000 }, io: { clock: nodeClock } })
+
+  it('defaults to port 8080 of the bootstrap host if its broker rejects the connection', async () => {
+    const server = net.createServer(socket => socket.destroy()).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    stops.push(() => server[Symbol.asyncDispose]())
+    const { port } = server.address() as net.AddressInfo
+    expect(await portFor(`127.0.0.1:${port}`)).toMatchObject({ address: { host: '127.0.0.1', port: 8080 } })
+  })
+
+  it("does not take another broker's port 8080 for that of a broker that is down", async () => {
+    const port = await portFor(formatAddress(await refusingPort()))
+    expect(port).toMatchObject({ address: null, missing: expect.stringContaining('no broker listens on') })
   })
 })

@@ -317,7 +317,7 @@ export function stoppedReason(observed: ObservedGroup): LagReason {
   // An empty group has no subscription, so a new coordinator must guess from old commits that it has left a topic.
   const mayHaveLeft = lastMember === null && (commitMs ?? 0) - (latest?.facts.commitMs ?? nowMs) >= RARE_COMMIT_MS
   let next =
-    'Start its consumers. If they stop again, they may be failing on it. If it is unused, delete the group, which loses its position.'
+    'Start its consumers. If they stop again, check their logs. If the group is unused, delete it, which loses its position.'
   // Deleting offsets is advised only if nothing suggests that a consumer still uses them.
   if (mayFetch)
     next =
