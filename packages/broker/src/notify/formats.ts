@@ -4,12 +4,15 @@ import { formatDuration } from '@streambus/base/format'
 import type { Destination } from '../config/destinations.ts'
 import { type Content, clipped, isoTime } from './content.ts'
 import { type Announcement, formerLabelsOf, type Labels, latestOf, type Stage, stageOf, updateOf } from './ledger.ts'
+import { runbookOf } from './runbook-names.ts'
 import type { HttpRequest } from './send-http.ts'
 
 /** Alertmanager resolves an open alert if it is not repeated within this time. */
 const ALERT_LIFETIME_MS = 300_000
-/** The length limits of a message's parts. Together with the link, they stay within Discord's 2,000 characters. */
+/** The length limits of a message's parts. Together with the footer, they stay within Discord's 2,000 characters. */
 const SLACK_LENGTHS = { title: 200, evidence: 500, consequences: 250, next: 400, changedBefore: 250 }
+/** A longer footer takes its excess from the evidence. */
+const FOOTER_LENGTH = 300
 /** A Slack block may have 3,000 characters. */
 const BLOCK_LENGTH_FACTOR = 1.5
 const ZERO_WIDTH_SPACE = '\u200b'
@@ -65,6 +68,17 @@ function linkOf({ type }: Message, { consoleUrl }: Sender): string | null {
   return consoleUrl && `${consoleUrl}/#/${type === 'closed' ? 'history?kind=incident' : ''}`
 }
 
+/** Every admin port serves the runbooks, without a login. */
+function runbookLinkOf({ type, announcement }: Message, { consoleUrl }: Sender): string | null {
+  if (consoleUrl === null || type === 'closed') return null
+  return `${consoleUrl}/runbooks/${runbookOf(latestOf(announcement).content.cause)}`
+}
+
+function namedLinksOf(message: Message, sender: Sender): { href: string; text: string }[] {
+  const links = { 'Open the console': linkOf(message, sender), Runbook: runbookLinkOf(message, sender) }
+  return Object.entries(links).flatMap(([text, href]) => (href === null ? [] : [{ href, text }]))
+}
+
 /**
  * Slack links a bare domain even in a code span, unless the block is verbatim. Discord and Mattermost ignore the blocks
  * and show `text`, in which domains are broken up.
@@ -79,10 +93,13 @@ function slackMessage(message: Message, sender: Sender): object {
 function slackText(message: Message, sender: Sender, { isBlock }: { readonly isBlock: boolean }): string {
   const { type, announcement } = message
   const { content } = latestOf(announcement)
+  const links = namedLinksOf(message, sender).map(({ href, text }) => `<${href}|${text}>`)
+  const footer = [`${content.cause} in cluster \`${sender.clusterId}\``, ...links].join(' · ')
+  const lengths = { ...SLACK_LENGTHS, evidence: SLACK_LENGTHS.evidence - Math.max(0, footer.length - FOOTER_LENGTH) }
   const part = (name: keyof typeof SLACK_LENGTHS, heading = ''): string[] => {
     const escaped = slackEscaped([content[name]].flat().join('\n'))
     const text = isBlock ? escaped : escaped.replace(/(?<=\S)[.。．｡](?=\p{L})/gu, `$&${ZERO_WIDTH_SPACE}`)
-    return text === '' ? [] : [heading + clipped(text, SLACK_LENGTHS[name] * (isBlock ? BLOCK_LENGTH_FACTOR : 1))]
+    return text === '' ? [] : [heading + clipped(text, lengths[name] * (isBlock ? BLOCK_LENGTH_FACTOR : 1))]
   }
   const severity = content.severity === 'critical' ? '🔴 *Critical*' : '🟠 *Warning*'
   const duration = formatDuration((announcement.closedMs ?? 0) - announcement.sinceMs)
@@ -101,12 +118,7 @@ function slackText(message: Message, sender: Sender, { isBlock }: { readonly isB
     ...part('changedBefore', '\nChanged before:\n'),
     '```'
   ]
-  const link = linkOf(message, sender)
-  return [
-    `${status[type]}: \`${part('title').join('')}\``,
-    ...(type === 'closed' ? [] : details),
-    `${content.cause} in cluster \`${sender.clusterId}\`${link === null ? '' : ` · <${link}|Open the console>`}`
-  ].join('\n')
+  return [`${status[type]}: \`${part('title').join('')}\``, ...(type === 'closed' ? [] : details), footer].join('\n')
 }
 
 /** Slack notifies for `<!channel>`, and Mattermost and Discord for `@name`. A backtick would end the code span. */
@@ -128,7 +140,6 @@ function pagerDutyEvents(message: Message, sender: Sender): object[] {
   const { type, announcement } = message
   const { opened, escalated, closedMs } = announcement
   const { content } = latestOf(announcement)
-  const link = linkOf(message, sender)
   const eventOf = (action: string, { severity }: Content): object => {
     return { dedup_key: `streambus-${alertKeyOf(announcement)}-${severity}`, event_action: action }
   }
@@ -140,7 +151,7 @@ function pagerDutyEvents(message: Message, sender: Sender): object[] {
     class: content.cause,
     custom_details: detailsOf(content)
   }
-  const links = link === null ? [] : [{ href: link, text: 'Open the console' }]
+  const links = namedLinksOf(message, sender)
   const alert = (escalated ?? opened).content
   return [
     ...(closedMs === null ? [{ ...eventOf('trigger', alert), payload, links }] : []),
@@ -153,6 +164,7 @@ function pagerDutyEvents(message: Message, sender: Sender): object[] {
 function alertsOf(message: Message, sender: Sender): object[] {
   const { type, announcement } = message
   const link = linkOf(message, sender)
+  const runbookLink = runbookLinkOf(message, sender)
   const { atMs, content } = latestOf(announcement)
   const { title, evidence, next, consequences, changedBefore } = content
   const alertOf = ({ cause, severity, subject }: Labels, summary: string, endsMs: number): object => ({
@@ -169,7 +181,8 @@ function alertsOf(message: Message, sender: Sender): object[] {
       summary,
       description: [...evidence, next].join('\n'),
       consequences: consequences.join('\n'),
-      changed_before: changedBefore.join('\n')
+      changed_before: changedBefore.join('\n'),
+      ...(runbookLink !== null && { runbook_url: runbookLink })
     },
     // The times may come from different brokers, and an alert that ends before its start is rejected.
     startsAt: isoTime(Math.min(announcement.sinceMs, endsMs)),
@@ -196,6 +209,7 @@ function webhookEvent(message: Message, sender: Sender): object {
       cluster_id: sender.clusterId,
       since: isoTime(sinceMs),
       url: linkOf(message, sender),
+      runbook_url: runbookLinkOf(message, sender),
       title: content.title,
       severity: content.severity,
       ...detailsOf(content)

@@ -1,8 +1,11 @@
 // What each type of destination receives.
+import fs from 'node:fs'
+import { CAUSES } from '@streambus/diagnosis'
 import { detail } from '@streambus/diagnosis/history'
 import fc from 'fast-check'
 import { Webhook } from 'standardwebhooks'
 import { expect, test, vi } from 'vitest'
+import { runbookOf } from '../../src/notify/runbook-names.ts'
 import { incident, Rig, SECRET, URLS } from './rig.ts'
 
 const stuck = incident('consumer-stuck group billing', { topics: ['orders'] })
@@ -17,14 +20,15 @@ async function lifecycle(): Promise<Rig> {
   return rig
 }
 
-test('every format has the cause, the evidence, the next step, the earlier changes and the link', async () => {
+test('every format has the cause, the evidence, the next step, the earlier changes and the links', async () => {
   const rig = await lifecycle()
   const parts = [
     'consumer-stuck',
     'billing has a problem.',
     'Repair billing.',
     'retention.ms: 1 → 2',
-    'https://console.test/#/'
+    'https://console.test/#/',
+    'https://console.test/runbooks/ConsumerGroupStalled'
   ]
   for (const type of Object.keys(URLS) as (keyof typeof URLS)[])
     for (const part of parts) expect(JSON.stringify(rig.bodies(type)[0]), type).toContain(part)
@@ -33,6 +37,17 @@ test('every format has the cause, the evidence, the next step, the earlier chang
     '🔴 *Now critical*',
     '🟢 *Closed* after 3 min'
   ])
+})
+
+test('each cause links to the runbook that the manual names for it, or else to the general one', () => {
+  const docs = new URL('../../../../docs/', import.meta.url)
+  const rows = fs.readFileSync(new URL('DIAGNOSIS.md', docs), 'utf8').split('\n')
+  for (const cause of CAUSES) {
+    const row = rows.find(each => each.split(' | ')[0]!.includes(`\`${cause}\``) && each.startsWith('|'))
+    const name = row?.match(/\(runbooks\/(\w+)\.md\) \|$/)?.[1] ?? 'Incident'
+    expect(runbookOf(cause), cause).toBe(name)
+    expect(fs.existsSync(new URL(`runbooks/${name}.md`, docs)), name).toBe(true)
+  }
 })
 
 test('PagerDuty gets a critical alert in place of the warning', async () => {
@@ -92,6 +107,7 @@ test('names of any length and content stay text, and within the limits of each r
     '😀',
     '\ud83d'
   )
+  const longestConsoleUrl = `https://${'h'.repeat(100)}/${'p'.repeat(80)}`
   const names = fc.tuple(
     fc.array(fc.oneof(markup, fc.string({ unit: 'binary' })), { minLength: 1 }),
     fc.constantFrom(1, 3_000)
@@ -99,7 +115,8 @@ test('names of any length and content stay text, and within the limits of each r
   await fc.assert(
     fc.asyncProperty(names, fc.constantFrom(1, 9), async ([parts, repeats], count) => {
       const name = parts.join('').repeat(repeats)
-      const rig = new Rig(Object.values(URLS))
+      const rig = Object.assign(new Rig(), { consoleUrl: longestConsoleUrl })
+      rig.restart(Object.values(URLS))
       const texts = { title: name, next: name, evidence: Array<string>(50).fill(name) }
       const consequences = Array.from({ length: 50 }, () => incident('hot-key topic t', texts))
       for (let index = 0; index < 5; index++)
@@ -110,11 +127,11 @@ test('names of any length and content stay text, and within the limits of each r
         subjects.map(subject => ({ ...stuck, ...texts, subject, consequences }))
       )
       const { text, blocks } = rig.bodies('slack')[0]
-      expect(blocks[0].text.text.length).toBeLessThanOrEqual(2_800)
-      expect(text.length).toBeLessThanOrEqual(1_800)
-      const frame = /^🟠 \*Warning\*: `([^`\n]*)`\n```\n([^`]*)```\n[a-z-]+ in cluster `cluster-1` · <[^<>]*>$/
+      expect(blocks[0].text.text.length).toBeLessThanOrEqual(3_000)
+      expect(text.length).toBeLessThanOrEqual(2_000)
+      const frame = /^🟠 \*Warning\*: `([^`\n]*)`\n```\n([^`]*)```\n[a-z-]+ in cluster `cluster-1`( · <[^<>]*>){2}$/
       for (const each of [text, blocks[0].text.text]) expect(each).toMatch(frame)
-      expect(frame.exec(text)!.slice(1).join('')).not.toMatch(/[<>]|@\w|:\/\/|\w\.[a-z]/)
+      expect(frame.exec(text)!.slice(1, 3).join('')).not.toMatch(/[<>]|@\w|:\/\/|\w\.[a-z]/)
       expect(Buffer.byteLength(rig.bodies('pagerduty')[0].payload.summary)).toBeLessThanOrEqual(1_024)
       for (const { body } of rig.requests) {
         expect(Buffer.byteLength(body!)).toBeLessThan(32_000)

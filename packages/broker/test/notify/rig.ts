@@ -29,6 +29,7 @@ export class Rig {
   readonly requests: (HttpRequest & { readonly atMs: number; isAccepted: boolean })[] = []
   respond: (request: HttpRequest) => Partial<HttpResponse> | Promise<never> = () => OK
   missingBrokers: number[] = []
+  consoleUrl = 'https://console.test'
   notifier!: Notifier
   #diagnosis = { incidents: [] as readonly Incident[], omitted: 0 }
 
@@ -66,7 +67,7 @@ export class Rig {
       onAttempt: () => {},
       onError: rethrow
     })
-    this.notifier.start({ clusterId: 'cluster-1', consoleUrl: 'https://console.test' })
+    this.notifier.start({ clusterId: 'cluster-1', consoleUrl: this.consoleUrl })
   }
 
   /** Returns the webhook messages that were accepted meanwhile, as type and title. */
