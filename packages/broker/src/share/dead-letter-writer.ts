@@ -27,7 +27,7 @@ const HOPS_MAX = 8
 
 const CAUSE_MESSAGES: Readonly<Record<ArchiveCause, string>> = {
   rejected: 'A worker rejected the record.',
-  exhausted: 'The record reached share.delivery.count.limit. Its last consumer sent no error, and may have crashed.',
+  exhausted: 'The record reached share.delivery.count.limit.',
   invalid_delay: 'The streambus.delay.ms header is invalid.'
 }
 
@@ -164,7 +164,9 @@ export class DeadLetterWriter implements DeadLetterSink {
   }
 }
 
-function causeMessage({ cause, record }: DeadLetter): string {
+function causeMessage({ cause, record, error }: DeadLetter): string {
+  if (cause === 'exhausted' && error === null)
+    return `${CAUSE_MESSAGES.exhausted} No error is stored, so its last consumer may have crashed.`
   const hasDueTime = cause === 'invalid_delay' && !record.headers.some(({ key }) => key === DELAY_HEADER)
   return hasDueTime ? `The ${ADDED_HEADER} header is invalid.` : CAUSE_MESSAGES[cause]
 }

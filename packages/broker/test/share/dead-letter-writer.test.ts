@@ -189,6 +189,13 @@ test('a letter has the error, but omits the stack and then the message to stay w
   expect(written().map(record => texts(record).slice(7))).toEqual([[message, stack], [message], []])
 })
 
+test('the cause of an exhausted record suggests a crash only if no error is stored', async () => {
+  const { write, written } = fixture()
+  const exhausted = { ...letter(0), cause: 'exhausted', error: null } as const
+  await write([exhausted, { ...exhausted, error: { message: 'mailbox is full', stack: '' } }])
+  expect(written().map(record => texts(record).join().includes('may have crashed'))).toEqual([true, false])
+})
+
 test.each(['streambus.delay.ms', 'streambus.added.ms'])('a letter keeps %s only if it is invalid', async key => {
   const { write, written } = fixture()
   const delayed = letter(0, { headers: [{ key, value: Buffer.from('x') }] })
