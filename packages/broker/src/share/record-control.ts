@@ -198,7 +198,8 @@ export class RecordControl {
     const { delivery, log, replica, clock, hasJobControl } = this.#options
     if (!hasJobControl()) return jobControlError('a retry time')
     const { retentionMs } = replica.settings.log
-    if (retentionMs < 0 || !isJobExpirable(replica, offset)) return null
+    // Without a delay the job is ready at once, like any other. A worker that shuts down returns its jobs that way.
+    if (delayMs === 0 || retentionMs < 0 || !isJobExpirable(replica, offset)) return null
     const nowMs = delivery.now.wallMs
     const record = log.recordAt(offset, false)
     const expiryMs = record === null ? 0 : recordTimes(record, nowMs, clock.skips).timestampMs + retentionMs

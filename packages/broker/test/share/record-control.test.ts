@@ -224,6 +224,15 @@ describe('retry and due times', () => {
     expect(results).toEqual(['INVALID_REQUEST', 'INVALID_REQUEST', 'POLICY_VIOLATION', 'NONE'])
   })
 
+  test('a job at the end of its retention can be returned without a delay, and keeps its attempt', async () => {
+    const { fixture, a } = await openWith(plain(1), { deliveryCountLimit: 1 })
+    skip(fixture, 7 * DAY_MS - 1000)
+    await a.fetch()
+    expect(await a.acknowledge(acksOf('release', [0], { retryDelayMs: 1 }))).toBe('POLICY_VIOLATION')
+    expect(await a.acknowledge(acksOf('release', [0], { retryDelayMs: 0 }))).toBe('NONE')
+    expect(acquiredIn(await a.send())).toMatchObject([{ deliveryCount: 1 }])
+  })
+
   test('a delay applies to a record that has copied the time of addition from another job', async () => {
     const { fixture, a } = await openWith([{ dueInMs: 0, delay: 9000 }], { isDelayEnabled: true })
     expect(await a.fetch()).toEqual([])
