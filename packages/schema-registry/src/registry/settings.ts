@@ -113,10 +113,11 @@ export function deleteConfig(state: RegistryState, subject: string | null): Writ
   return { records: [{ kind: 'config', subject, value: null }], result: oldConfig }
 }
 
-/** The mode of the narrowest scope that has one, unless a wider scope has READONLY_OVERRIDE. */
+/** The mode of the narrowest scope that has one, unless a wider scope or `PUT /mode` has set READONLY_OVERRIDE. */
 export function effectiveMode(state: RegistryState, subject: string | null): Mode {
   const modes = scopesOf(subject).flatMap(scope => state.mode(scope) ?? [])
-  return modes.includes('READONLY_OVERRIDE') ? 'READONLY_OVERRIDE' : (modes[0] ?? 'READWRITE')
+  const isOverridden = [...modes, state.mode(null)].includes('READONLY_OVERRIDE')
+  return isOverridden ? 'READONLY_OVERRIDE' : (modes[0] ?? 'READWRITE')
 }
 
 export function ownMode(state: RegistryState, subject: string | null): Mode | undefined {

@@ -213,6 +213,7 @@ describe('settings', () => {
     await client.send('PUT', '/mode/s', { mode: 'READWRITE' })
     await client.send('PUT', '/mode', { mode: 'READONLY_OVERRIDE' })
     expect(await register()).toMatchObject({ status: 422 })
+    expect(await client.register(':.team:s', ORDER)).toMatchObject({ status: 422 })
     await client.send('PUT', '/mode', { mode: 'READONLY' })
     expect(await register()).toMatchObject({ status: 200 })
   })
