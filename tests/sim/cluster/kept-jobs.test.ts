@@ -269,7 +269,7 @@ test('the finding of dead jobs has their last error, and postponed jobs do not c
       throw String(data) === 'bad' ? new RejectError('no such customer') : new RetryError({ delay: '2s' })
     })
     const [dead] = await findings(cluster, 'queue-jobs-dead')
-    expect(dead?.evidence).toContainEqual(expect.stringContaining('had the error: no such customer'))
+    expect(dead?.evidence).toContainEqual(expect.stringContaining('had the error "no such customer"'))
     expect(await findings(cluster, 'queue-jobs-failing')).toEqual([])
     await queue.close()
   }))

@@ -15,7 +15,7 @@ const SYNCHRONIZE_REMEDY = `synchronize both clocks (${toolsFor('timeSync')})`
 /** Checks clock skew, and reports wall-clock jumps that the broker has detected. */
 export function checkClock({ admin }: DoctorFacts): CheckRow[] {
   const health = admin?.health.value
-  if (!health) return [skipped(CHECK, 'requires the admin port, which is unavailable')]
+  if (!health) return [skipped(CHECK, 'requires the admin port; see the check "admin port"')]
   return [...about([SKEW_MS.cause], [checkSkew(health)]), ...checkSteps(admin)]
 }
 

@@ -13,7 +13,7 @@ const LOSSES: readonly Finding['cause'][] = ['records-lost', 'records-skipped']
 export function checkDiagnosis({ admin }: DoctorFacts): CheckResult[] {
   // `checkHealth` reports an unreachable admin port.
   if (admin?.diagnosis === undefined || admin.health.error !== null) {
-    return [skipped(CHECK, 'requires the admin port, which is unavailable')]
+    return [skipped(CHECK, 'requires the admin port; see the check "admin port"')]
   }
   const { value, error } = admin.diagnosis
   if (error !== null) return [warning(CHECK, `unavailable: ${error.message}`, 'try the admin port of another broker')]

@@ -101,7 +101,7 @@ const STATE_TEXTS: Readonly<Record<JobDetails['state'], string>> = {
   blocked: 'blocked',
   deadLetterPending: 'dead, and waiting for its dead letter',
   dead: 'dead',
-  redriven: 'dead, and already redriven',
+  redriven: 'retried as a new job, after this one died',
   discarded: 'dead, and discarded',
   completed: 'completed',
   cancelled: 'cancelled',

@@ -29,7 +29,10 @@ export function parseDestination(text: string): Destination | string {
   if (url === null) return 'is not a valid http or https URL'
   const keys = fragment.split('#').filter(key => key !== '')
   const type = prefix === '' ? impliedType(url, keys) : TYPES.find(each => each === prefix.toLowerCase())
-  if (type === undefined) return `needs a prefix that names its format: ${TYPES.map(each => `${each}+`).join(', ')}`
+  if (type === undefined) {
+    const prefixes = TYPES.filter(each => each !== 'webhook').map(each => `${each}+`)
+    return `needs a prefix that names its format (${prefixes.join(', ')}), or as a webhook ${secretAdvice()}`
+  }
   if (type === 'webhook') return webhook(url, keys)
   if (type === 'pagerduty')
     return keys.length === 1 && /^\w{32}$/.test(fragment)
@@ -67,6 +70,10 @@ function webhook(url: URL, secrets: readonly string[]): Destination | string {
   const sizes = keys.map(key => Buffer.from(key, 'base64').length)
   if (sizes.length > 0 && sizes.every(size => size >= SECRET_BYTES.min && size <= SECRET_BYTES.max))
     return destination('webhook', url, keys)
+  return secretAdvice()
+}
+
+function secretAdvice(): string {
   const command = byPlatform(
     'openssl rand -base64 32',
     `node -p "require('crypto').randomBytes(32).toString('base64')"`

@@ -34,7 +34,7 @@ test('credentials become a header, and neither they nor a signing secret identif
 })
 
 test.each([
-  ['https://hidden.test/hidden', 'URL 2 needs a prefix'],
+  ['https://hidden.test/hidden', 'or as a webhook must end with its signing secret'],
   ['teams+https://hidden.test', 'URL 2 needs a prefix'],
   ['slack+file:///hidden', 'URL 2 is not a valid http or https URL'],
   ['webhook+https://hidden.test', 'URL 2 must end with its signing secret'],

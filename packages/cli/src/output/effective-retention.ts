@@ -71,7 +71,7 @@ export function effectiveRetentionOf(configs: readonly ConfigEntry[], partitions
   if (!isOn(configs, KEEP_JOBS_SETTING) || (bounds.ms === null && bounds.bytes === null))
     return { bounds, text: withPause(limits, configs) }
   const kept = isCompacted(configs) ? LATEST_RECORDS : 'everything'
-  const text = `${kept} from the oldest unfinished job on, without a limit; of the rest, ${limits}`
+  const text = `${kept} from the oldest unfinished job on; before that job, ${limits}`
   return { bounds: UNBOUNDED, text: withPause(text, configs) }
 }
 

@@ -159,7 +159,7 @@ test('a topic that keeps unfinished jobs has no upper bound of retention', async
   await script('config set topic clicks streambus.retention.keep.unfinished.jobs=true')
   expect(await described()).toMatchObject({
     keptAtMost: { ms: null, bytesPerPartition: null, bytes: null },
-    keeps: expect.stringMatching(/^everything from the oldest unfinished job on, .* all records for 7d/)
+    keeps: expect.stringMatching(/^everything from the oldest unfinished job on; before that job, all records for 7d/)
   })
   await script('config set topic clicks cleanup.policy=compact,delete --yes')
   expect((await described()).keeps).toMatch(/^the latest record of each key from the oldest unfinished job on/)

@@ -16,6 +16,8 @@ const CANCEL = 'cancel the reassignment, which deletes the new replicas and keep
 
 export interface BrokerLiveness {
   readonly id: number
+  /** The host that the broker advertises. */
+  readonly host?: string
   /** `stopped`: in or after a controlled shutdown, or still starting. `failed`: fenced for any other reason. */
   readonly state: 'live' | 'stopped' | 'failed'
   /** How long ago the state changed; Infinity if no change was observed. */
@@ -41,9 +43,9 @@ export function livenessFindings(broker: BrokerLiveness, hasResponded: boolean):
     )
   }
   if (state === 'failed')
-    findings.push(brokerDown(id, 'It crashed or became unreachable, and the controller fenced it.'))
+    findings.push(brokerDown(broker, 'It crashed or became unreachable, and the controller fenced it.'))
   else if (state === 'stopped') {
-    findings.push({ ...brokerDown(id, 'It was shut down, or has not finished starting.'), holdMs: RESTART_MS })
+    findings.push({ ...brokerDown(broker, 'It was shut down, or has not finished starting.'), holdMs: RESTART_MS })
   } else if (!hasResponded) {
     findings.push(
       confirmed(
@@ -68,13 +70,13 @@ function confirmed(observation: Observation): Observation {
   return { ...observation, holdMs: holdMsOf(observation.cause) }
 }
 
-function brokerDown(id: number, evidence: string): Observation {
+function brokerDown({ id, host }: BrokerLiveness, evidence: string): Observation {
   return finding({
     ...aboutBroker(id),
     cause: 'broker-down',
     title: `Broker ${id} is down`,
     evidence: [evidence],
-    next: 'Check its log and its network, and restart it.'
+    next: `Check its log and its network${host === undefined ? '' : ` on ${host}`}, and restart it.`
   })
 }
 

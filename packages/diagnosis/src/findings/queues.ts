@@ -99,7 +99,7 @@ function hangProblem({ jobs, pause = null, isPaused }: Queue): QueueProblem | nu
   if (jobs.inFlight === 0 || pause.currentMs < commitDueMs(pause.longestMs)) return null
   return {
     cause: 'queue-stalled',
-    label: 'no job ends',
+    label: 'handlers hang',
     text: `No running job has ended for ${formatDuration(pause.currentMs)}, far longer than ever before, while the workers keep their locks.`,
     next: 'The handlers hang, or have become much slower: check what they wait for, and give them a timeout. After a restart of the workers, their jobs run again.',
     holdMs: WORKER_HOLD_MS

@@ -154,7 +154,7 @@ export function withJobError(
   const [error] = errors.toSorted((a, b) => a.ageMs - b.ageMs)
   if (error === undefined || error.ageMs > USUAL_MS || found.subject.kind !== 'queue') return found
   const { evidence, next, clients, topics } = found
-  const text = `The last job that failed, ${formatDuration(error.ageMs)} ago, had the error: ${error.message}`
+  const text = `The last job that failed, ${formatDuration(error.ageMs)} ago, had the error "${error.message}".`
   return {
     ...found,
     evidence: evidence.toSpliced(1, 0, text),

@@ -68,7 +68,7 @@ test('jobs hang if none ends for far longer than ever before', () => {
   const { run, pace } = busyQueue()
   expect(run(120, 2)).toEqual([])
   expect(run(25, 0)).toEqual([])
-  expect(run(20, 0)).toEqual(['Queue q: no job ends'])
+  expect(run(20, 0)).toEqual(['Queue q: handlers hang'])
   expect(pace.text('jobs')).toBe('New jobs per second: 2 (usually 2). Finished per second: 0 (usually 2).')
 })
 
@@ -76,7 +76,7 @@ test('a hang that a restart of the worker ends does not become the usual pause',
   const { run } = busyQueue()
   run(120, 2)
   run(300, 0)
-  expect(run(45, 0, 5)).toEqual(['Queue q: no job ends'])
+  expect(run(45, 0, 5)).toEqual(['Queue q: handlers hang'])
 })
 
 test("a queue's status is what the diagnosis reports about it", () => {
@@ -84,14 +84,14 @@ test("a queue's status is what the diagnosis reports about it", () => {
   const stalled = finding({
     cause: 'queue-stalled',
     subject,
-    title: 'Queue q: no job ends',
+    title: 'Queue q: handlers hang',
     evidence: ['e'],
     next: 'n'
   })
   const diagnosed = diagnosedProblems([{ ...stalled, sinceMs: 0, consequences: [] }]).get('q')
   const facts = { jobs: null, backlog: 1, knownBacklog: 1, totals: null, oldestAgeSeconds: 1, headroomSeconds: null }
   const problem = queueProblem({ ...facts, id: 'q', topics: [], workerCount: 1, diagnosed })
-  expect(problem).toEqual({ cause: 'queue-stalled', label: 'no job ends', text: 'e', next: 'n' })
+  expect(problem).toEqual({ cause: 'queue-stalled', label: 'handlers hang', text: 'e', next: 'n' })
 })
 
 test('long jobs do not hang, also before the first one has ended', () => {

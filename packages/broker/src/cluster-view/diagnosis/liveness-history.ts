@@ -5,6 +5,7 @@ import type { MetadataImage } from '../../metadata/image.ts'
 interface History {
   state: BrokerLiveness['state']
   epoch: number
+  host: string
   changedMs: number
   isCatchingUp: boolean
   failuresMs: number[]
@@ -19,18 +20,19 @@ export class LivenessHistory {
   /** Call after each metadata change. */
   observe(brokers: MetadataImage['brokers'], nowMs: number): void {
     for (const id of this.#brokers.keys()) if (!brokers.has(id)) this.#brokers.delete(id)
-    for (const [id, { epoch, isFenced, isStopping }] of brokers) {
+    for (const [id, { epoch, host, isFenced, isStopping }] of brokers) {
       const isLive = !isFenced && !isStopping
       const known = this.#brokers.get(id)
       if (known === undefined) {
         const state = isLive ? 'live' : 'stopped'
         const noHistory = { changedMs: -Infinity, isCatchingUp: false, failuresMs: [], silentRounds: 0 }
-        this.#brokers.set(id, { ...noHistory, state, epoch, isStopping })
+        this.#brokers.set(id, { ...noHistory, state, epoch, host, isStopping })
         continue
       }
       const hasFailed = known.state === 'live' && !isStopping && (isFenced || epoch !== known.epoch)
       if (hasFailed) known.failuresMs = [...known.failuresMs.filter(ms => nowMs - ms < FAILURE_WINDOW_MS), nowMs]
       known.epoch = epoch
+      known.host = host
       known.isStopping = isStopping
       if (!hasFailed && isLive === (known.state === 'live')) continue
       known.state = isLive ? 'live' : hasFailed ? 'failed' : 'stopped'
@@ -57,9 +59,9 @@ export class LivenessHistory {
   list(outOfSync: ReadonlySet<number>, nowMs: number): BrokerLiveness[] {
     return Array.from(this.#brokers, ([id, history]) => {
       history.isCatchingUp &&= outOfSync.has(id)
-      const { state, changedMs, isCatchingUp, failuresMs } = history
+      const { host, state, changedMs, isCatchingUp, failuresMs } = history
       const failureAgesMs = failuresMs.map(ms => nowMs - ms).filter(ageMs => ageMs < FAILURE_WINDOW_MS)
-      return { id, state, stateAgeMs: nowMs - changedMs, isCatchingUp, failureAgesMs }
+      return { id, host, state, stateAgeMs: nowMs - changedMs, isCatchingUp, failureAgesMs }
     }).sort((a, b) => a.id - b.id)
   }
 }

@@ -150,6 +150,14 @@ test('the subject label is the unaltered group id, as in the other metrics', asy
   expect([...metrics.cells.finding.children()]).toMatchObject([{ labels: { subject: name } }])
 })
 
+test('the next step for a failed broker names its host', async () => {
+  const { run, brokers } = setUp()
+  brokers.set(2, { host: 'old.test' })
+  await run(5)
+  brokers.set(2, { host: 'broker-2.test', isFenced: true })
+  expect((await run(30))?.incidents).toMatchObject([{ next: expect.stringContaining('on broker-2.test,') }])
+})
+
 test('a failed broker explains a stall only in a partition of which it has a replica', async () => {
   const { run, brokers, gatheredFindings, metrics, service } = setUp()
   brokers.set(2, {})
