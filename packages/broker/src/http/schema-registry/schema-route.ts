@@ -5,7 +5,10 @@ import { registryError, type SchemaApi } from './schema-api.ts'
 import type { SchemaTopic } from './topic-log.ts'
 import type { SchemasLeader, SchemasRpc } from './topic-reader.ts'
 
-/** How long a request waits for a leader. Even after a network partition, a failover takes only a few seconds. */
+/**
+ * How long a request is retried. Even after a network partition, a failover takes only a few seconds. The time counts
+ * from the first failure, because the first request of a cluster may be slow: it starts a worker and creates the topic.
+ */
 const WAIT_MS_MAX = 10_000
 const RETRY_MS = 50
 /** The first HTTP status of a server error. */
@@ -28,7 +31,7 @@ export class SchemaRoute {
 
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
     const { clock, locateLeader, handle } = this.#options
-    const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX
+    let deadlineMs: number | null = null
     for (;;) {
       const leader = locateLeader()
       const response = leader === 'here' ? await handle(request) : await this.#forward(leader, request)
@@ -37,7 +40,8 @@ export class SchemaRoute {
       // Do not retry a forwarded DELETE: if it took effect, the retry would fail with 404.
       if (typeof leader === 'number' && request.method === 'DELETE')
         return registryError(503, `broker ${leader} has not responded: check whether the deletion took effect`)
-      if (clock.monotonicMs() > deadlineMs) return registryError(503, 'the topic _schemas has no leader: try again')
+      deadlineMs ??= clock.monotonicMs() + WAIT_MS_MAX
+      if (clock.monotonicMs() > deadlineMs) return registryError(503, `${problemOf(leader)}: try again`)
       await new Promise<void>(resolve => void clock.after(RETRY_MS, resolve))
     }
   }
@@ -52,6 +56,11 @@ export class SchemaRoute {
     if (leader === 'offline') return null
     return this.#options.sendRpc(leader, 'schemaRequest', [request, query.toString()])
   }
+}
+
+function problemOf(leader: SchemasLeader): string {
+  if (typeof leader === 'number') return `broker ${leader}, which leads the topic _schemas, does not respond`
+  return 'the topic _schemas has no leader'
 }
 
 const NOT_FOUND = 404

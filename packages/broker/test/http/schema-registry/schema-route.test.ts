@@ -60,6 +60,30 @@ test('a request waits while the topic has no leader, and is then forwarded to th
   expect((await offline.settled(offline.route.handle(request()))).status).toBe(503)
 })
 
+test('a slow first attempt does not use up the time for retries', async () => {
+  const clock = new ManualClock()
+  let leader: SchemasLeader = 'here'
+  const route = new SchemaRoute({
+    clock,
+    locateLeader: () => leader,
+    sendRpc: async () => response(200, 'there') as never,
+    async handle() {
+      clock.advance(11_000)
+      leader = 2
+      return response(500, 'not the leader')
+    }
+  })
+  const pending = route.handle(request('POST'))
+  await new Promise(setImmediate)
+  clock.advance(50)
+  expect((await pending).text).toBe('there')
+})
+
+test('the error names a leader that does not respond', async () => {
+  const { route, settled } = setup([2], { there: null })
+  expect((await settled(route.handle(request()))).text).toContain('broker 2, which leads the topic _schemas, does not')
+})
+
 test('a DELETE with an unknown outcome is not retried', async () => {
   const { route, asked, settled } = setup([2], { there: null })
   expect((await settled(route.handle(request('DELETE')))).status).toBe(503)
