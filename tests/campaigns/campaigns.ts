@@ -85,6 +85,10 @@ const BUSY: readonly Campaign[] = [
     size: [1, 5_000],
     smoke: '--seed SEED --images 1 --per-trace 2'
   },
+  // Beside another campaign, a pass can outlast the transaction that is kept open during it.
+  { name: 'upgrade --only 569c946b7', ...UPGRADE, seconds: 900 },
+  { name: 'upgrade --only c99f6859b', ...UPGRADE, seconds: 900, inputs: VERSIONED },
+  { name: 'upgrade --only 58bd6e9,88e3a8f7', ...UPGRADE, seconds: 1_200, inputs: VERSIONED },
   { name: 'planted', seconds: 1_800, smoke: '--only 23', inputs: MUTATED },
   // Its seeds are fixed, because other seeds may miss a mutant without any fault in the broker.
   {
@@ -209,9 +213,6 @@ const SHARING: readonly Campaign[] = [
     needs: [...CLIENTS, 'go'],
     smoke: '--seed SEED --client kafkajs --sample 12'
   },
-  { name: 'upgrade --only 569c946b7', ...UPGRADE, seconds: 900 },
-  { name: 'upgrade --only c99f6859b', ...UPGRADE, seconds: 900, inputs: VERSIONED },
-  { name: 'upgrade --only 58bd6e9,88e3a8f7', ...UPGRADE, seconds: 1_200, inputs: VERSIONED },
   { name: 'kafka-suites', args: '--seed SEED --kills SIZE', seconds: 240, size: [2, 2], needs: JAVA },
   { name: 'security', seconds: 40, needs: [...JAVA, 'keytool'] },
   { name: 'migration --kafka 2.8.2', ...MIGRATION, inputs: MIRRORED },
