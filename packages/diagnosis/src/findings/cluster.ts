@@ -110,7 +110,8 @@ export function quorumFindings({ brokerId, voters, brokers, unreachable }: Quoru
   })
   // A broker that reaches no other may be the isolated one, so it reports only the brokers that were already fenced.
   const down = brokers.filter(({ id, state }) => unreachable.includes(id) && !(isAlone && state === 'live'))
-  return [quorumLost, ...down.map(({ id }) => confirmed(brokerDown(id, `It does not respond to broker ${brokerId}.`)))]
+  const evidence = `It does not respond to broker ${brokerId}.`
+  return [quorumLost, ...down.map(broker => confirmed(brokerDown(broker, evidence)))]
 }
 
 /** A partition that is offline, or has replicas outside its ISR. */
