@@ -19,8 +19,7 @@ import { temporaryDirectory } from './temporary-directory.ts'
 import type { Address } from './wire-socket.ts'
 
 type Control =
-  | { readonly kind: 'child'; readonly child: ChildProcess }
-  | { readonly kind: 'here'; readonly server: CeilingServer }
+  { readonly kind: 'child'; readonly child: ChildProcess } | { readonly kind: 'here'; readonly server: CeilingServer }
 
 export type CeilingMode = Omit<CeilingOptions, 'directory'>
 

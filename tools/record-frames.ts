@@ -72,7 +72,7 @@ function relay(client: Socket, broker: Socket, recorder: Recorder): void {
   const calls = new Map<number, Call>()
   const requests = new Framer(FRAME_BYTES_MAX)
   const responses = new Framer(FRAME_BYTES_MAX)
-  client.on('data', chunk => {
+  client.on('data', (chunk: Buffer) => {
     broker.write(chunk)
     for (const frame of requests.push(chunk)) {
       const { apiKey, apiVersion, correlationId } = decodeRequestHeader(new WireReader(frame))
@@ -81,7 +81,7 @@ function relay(client: Socket, broker: Socket, recorder: Recorder): void {
       recorder.keep(call, 'request', frame)
     }
   })
-  broker.on('data', chunk => {
+  broker.on('data', (chunk: Buffer) => {
     for (const frame of responses.push(chunk)) {
       const correlationId = frame.readInt32BE(0)
       const call = calls.get(correlationId)

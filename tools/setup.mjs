@@ -10,7 +10,7 @@ import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isMain, isSameFile } from './package/same-file.mjs'
 
-const NODE_MAJOR_MIN = 24
+const NODE_MAJOR_MIN = 26
 const isWindows = process.platform === 'win32'
 
 /** True when node_modules matches package-lock.json. Optional packages are ignored: they may be for another platform. */

@@ -26,7 +26,7 @@ jobs:
       # This Node only runs npm. The tests run on the one that tools/setup.mjs installs.
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
           cache: npm
       - run: .ci/run
         shell: bash

@@ -23,7 +23,7 @@ function sendRequests(address: Address): void {
     if (isOver && count > 0 && dueMs.length === 0) port?.postMessage(summary(histogram))
   }
   const socket = net.connect({ ...address, noDelay: true }, () => socket.write(frame))
-  socket.on('data', chunk => {
+  socket.on('data', (chunk: Buffer) => {
     if (responseBytes === 0) {
       // All responses have the same length as the first.
       responseBytes = chunk.readInt32BE(0) + 4

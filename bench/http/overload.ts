@@ -139,7 +139,7 @@ class Senders {
   openLoop(perSecond: number, durationMs = this.#phaseMs): Promise<number> {
     return this.#phase(durationMs, async (post, isOver) => {
       const posts: Promise<boolean>[] = []
-      for (const startMs = performance.now(); !isOver(); ) {
+      for (const startMs = performance.now(); !isOver();) {
         posts.push(post())
         await sleep(Math.max(0, startMs + (posts.length * 1000) / perSecond - performance.now()))
       }

@@ -142,7 +142,7 @@ async function warmUp(sides: readonly Side[], { client, warmUpSeconds }: Options
   for (const side of sides) {
     const seconds = warmUpSeconds / sides.filter(({ address }) => address === side.address).length
     if (seconds > 0) console.error(`warming up ${side.name} for ${seconds} s`)
-    for (const endMs = performance.now() + seconds * 1000; performance.now() < endMs; )
+    for (const endMs = performance.now() + seconds * 1000; performance.now() < endMs;)
       await client.latency(targetOf(side, 'paced'), WARM_UP_RATE, 5)
   }
 }

@@ -116,7 +116,7 @@ async function compare({ pid }: BrokerProcess, sides: Sides, load: Load, duratio
   const frames = sides.on.map((_, index) => load(`client-${index}`, index))
   const [startedMs, startCpuSeconds] = [performance.now(), cpuSeconds(pid)]
   const blocks: Record<keyof Sides, number>[] = []
-  for (const endMs = performance.now() + durationMs; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + durationMs; performance.now() < endMs;) {
     const [first, second] = chance.below(2) === 0 ? (['on', 'off'] as const) : (['off', 'on'] as const)
     const block = { on: 0, off: 0 }
     for (const side of [first, second, second, first]) {
@@ -157,7 +157,7 @@ async function flood(broker: BrokerProcess, caller: Caller, stepMs: number): Pro
   let idCount = 0
   for (const length of [0, 20, 20, 20, 32_000, 32_000, 32_000]) {
     const nextFrame = (): Buffer[] => ONE_RECORD(`flood-${idCount++}-`.padEnd(length, 'x'), 0)
-    for (const endMs = performance.now() + (length === 0 ? 0 : stepMs); performance.now() < endMs; )
+    for (const endMs = performance.now() + (length === 0 ? 0 : stepMs); performance.now() < endMs;)
       await Promise.all(Array.from({ length: 100 }, () => caller.call(nextFrame())))
     const text = await scrape(broker.adminAddress)
     const heapMib = Math.round(Number(/^nodejs_heap_size_used_bytes (\S+)/m.exec(text)?.[1]) / 2 ** 20)

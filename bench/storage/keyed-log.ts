@@ -66,7 +66,7 @@ export function checkCleaned(keyed: KeyedLog): void {
 
 function countRecords(log: Log, keyed: KeyedLog): { closed: number; active: number } {
   const seen = { closed: 0, active: 0 }
-  for (let fromOffset = 0; fromOffset < log.logEndOffset; ) {
+  for (let fromOffset = 0; fromOffset < log.logEndOffset;) {
     const read = log.read({ fromOffset, untilOffset: log.logEndOffset, bytesMax: 2 ** 20, minOneBatch: true })
     if (read.buffer === null) break
     const { buffer } = read

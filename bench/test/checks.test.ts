@@ -81,7 +81,7 @@ describe('frame buffer', () => {
     for (let step = 1; step <= stream.length; step++) {
       const seen: Buffer[] = []
       const reader = new FrameBuffer((buffer, start, end) => seen.push(Buffer.from(buffer.subarray(start, end))), 64)
-      for (let at = 0; at < stream.length; ) {
+      for (let at = 0; at < stream.length;) {
         const count = Math.min(step, stream.length - at, reader.target().length)
         expect(count).toBeGreaterThan(0)
         stream.copy(reader.target(), 0, at, at + count)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { quantile } from '../../tools/quantile.ts'
 import { Chance } from '../overhead/chance.ts'
@@ -8,12 +8,12 @@ import { report } from '../overhead/report.ts'
 import { spreadOf } from '../overhead/spread.ts'
 
 describe('the spread of paired measurements', () => {
-  test('lies around the median, within what was measured, and is the same for the same seed', () => {
+  test('lies around the median, within what was measured, and is the same for the same seed', async () => {
     const groups = fc.array(fc.array(fc.integer({ min: -100, max: 100 }), { minLength: 1, maxLength: 5 }), {
       minLength: 1,
       maxLength: 4
     })
-    fc.assert(
+    await fc.assert(
       fc.property(groups, fc.nat(), (values, seed) => {
         const { interval, quartiles, count, ...rest } = spreadOf(values, new Chance(seed))
         const [low, high] = [Math.min(...values.flat()), Math.max(...values.flat())]

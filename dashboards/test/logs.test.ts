@@ -29,7 +29,7 @@ function isWritten(field: string): boolean {
 function nodesOf(type: string, expr: string): string[] {
   const text = expr.replaceAll(/\[\$\w+\]/g, '[5m]')
   const found: string[] = []
-  for (const cursor = parser.parse(text).cursor(); cursor.next(); ) {
+  for (const cursor = parser.parse(text).cursor(); cursor.next();) {
     if (cursor.name === type) found.push(text.slice(cursor.from, cursor.to))
   }
   return found

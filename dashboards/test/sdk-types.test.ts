@@ -17,7 +17,7 @@ function typeErrors(files: ReadonlyMap<string, string>): string[] {
   for (const [name, json] of files) fs.writeFileSync(path.join(folder, `${name}.mts`), `${head} ${json}`)
   const compilerOptions = {
     module: 'nodenext',
-    lib: ['es2024'],
+    lib: ['es2025'],
     types: [],
     strict: true,
     noEmit: true,

@@ -2,8 +2,6 @@
 import { readFileSync } from 'node:fs'
 import { Admin } from '@platformatic/kafka'
 
-if (Number.parseInt(process.versions.node, 10) < 22) throw new Error('@platformatic/kafka needs Node.js 22.22 or newer')
-
 const { BOOTSTRAP = '127.0.0.1:9092', TOPIC = 'greetings', TLS_CA_FILE, SASL_USERNAME, SASL_PASSWORD } = process.env
 
 export const topic = TOPIC

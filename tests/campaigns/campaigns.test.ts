@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import net from 'node:net'
 import { tempDir } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { CATALOGS } from '../../tools/script-catalog.ts'
 import { hasProgram } from '../delivery/stack/files.ts'
@@ -149,7 +149,7 @@ test('a resumed run repeats only the failure, with its size, and keeps it if the
 
 test('every campaign gets a result within the budget, whatever they take', () =>
   fc.assert(
-    fc.asyncProperty(fc.nat(5_000), fc.array(fc.nat(2_000)), async (budgetSeconds, durations) => {
+    fc.property(fc.nat(5_000), fc.array(fc.nat(2_000)), async (budgetSeconds, durations) => {
       const campaigns = durations.map((_, at) => ({ ...(at % 2 === 0 ? SIM : FIXED), name: `c${at}` }))
       const behaviors = Object.fromEntries(durations.map((seconds, at) => [`c${at}`, { seconds }]))
       const { rows, now } = await simulate({ campaigns, budgetSeconds }, behaviors)

@@ -260,7 +260,7 @@ export const CAMPAIGNS: readonly Campaign[] = [
 ]
 
 async function installCodecs(): Promise<readonly string[]> {
-  const avro = await jars(['org.apache.avro:avro:1.12.1'])
+  const avro = await jars(['org.apache.avro:avro:1.12.2'])
   const venv = await installed('streambus-protobuf', ['grpcio-tools'], async (home, packages) => {
     await step('python3', '-m', 'venv', home)
     await step(path.join(home, 'bin/pip'), 'install', '--quiet', ...packages)

@@ -10,7 +10,7 @@ export type ClientCommand = () => Promise<readonly string[] | string>
 /** A logger that discards all output. */
 export const SLF4J = 'org.slf4j:slf4j-nop:1.7.36'
 export const KAFKA = 'org.apache.kafka'
-export const FRANZ_GO = 'github.com/twmb/franz-go@v1.22.4'
+export const FRANZ_GO = 'github.com/twmb/franz-go@v1.22.6'
 
 /** Downloads `group:artifact:version[:classifier]` packages and their dependencies from Maven Central. */
 export async function jars(packages: readonly string[]): Promise<string | null> {
@@ -32,7 +32,7 @@ export async function jars(packages: readonly string[]): Promise<string | null> 
 
 /** Starts a single source file; `-XX` saves half a second of each start. */
 export async function javaCommand(file: string, packages: readonly string[]): Promise<readonly string[] | string> {
-  if (!(await isOnPath('java'))) return 'java 17 or newer is not on the PATH'
+  if (!(await isOnPath('java'))) return 'java 25 or newer is not on the PATH'
   const classpath = await jars(packages)
   if (classpath === null) return 'mvn, which fetches the jars, is not on the PATH'
   return ['java', '-Xmx256m', '-XX:TieredStopAtLevel=1', '-cp', classpath, file]
@@ -48,7 +48,7 @@ export async function goCommand(file: string, packages: readonly string[]): Prom
   if (!(await isOnPath('go'))) return 'go is not on the PATH'
   const name = path.basename(file, '.go')
   const home = await installed(`streambus-go-${name}`, packages, async directory => {
-    fs.writeFileSync(path.join(directory, 'go.mod'), `module streambus.test/${name}\n\ngo 1.26\n`)
+    fs.writeFileSync(path.join(directory, 'go.mod'), `module streambus.test/${name}\n\ngo 1.27\n`)
     await step('go', '-C', directory, 'get', ...packages)
   })
   await withLock(home, async () => {

@@ -2,6 +2,7 @@
 import { PassThrough, Readable } from 'node:stream'
 import { nodeClock } from '@streambus/base/node'
 import { ExitCode, runCli, Sink } from '@streambus/cli'
+import { readBuffered } from '../../tools/read-buffered.ts'
 
 /** Returns stdout. Throws on a usage error or an unreachable broker, but not on other failures. */
 export async function printed(args: readonly string[], input: string | Buffer = ''): Promise<string> {
@@ -16,9 +17,9 @@ export async function printed(args: readonly string[], input: string | Buffer = 
     onInterrupt: () => () => {}
   })
   if (exitCode === ExitCode.usage || exitCode === ExitCode.unreachable) {
-    throw new Error(`streambus ${args.join(' ')}: ${stderr.read()}`)
+    throw new Error(`streambus ${args.join(' ')}: ${String(readBuffered(stderr))}`)
   }
-  return String(stdout.read() ?? '')
+  return String(readBuffered(stdout))
 }
 
 /** Like `printed`, with --json. Parses the output as one value, or as one value per line. */

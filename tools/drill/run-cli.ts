@@ -2,6 +2,7 @@
 import { PassThrough, Readable } from 'node:stream'
 import { nodeClock } from '@streambus/base/node'
 import { ExitCode, runCli, Sink } from '@streambus/cli'
+import { readBuffered } from '../read-buffered.ts'
 import { DrillError } from './scenario.ts'
 
 /** `output` combines stdout and stderr. */
@@ -24,7 +25,7 @@ export async function runCommand(
     clock: nodeClock,
     onInterrupt: () => () => {}
   })
-  return { output: String(output.read() ?? ''), exitCode }
+  return { output: String(readBuffered(output)), exitCode }
 }
 
 /** Like `runCommand`, but throws DrillError with the output if the command fails. */

@@ -4,15 +4,13 @@ import { readFileSync } from 'node:fs'
 import { runInThisContext } from 'node:vm'
 
 const { engines } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'))
-const VERSION_MIN = engines.node.replace('>=', '')
-const [MAJOR_MIN, MINOR_MIN] = VERSION_MIN.split('.')
+const MAJOR_MIN = engines.node.replace('>=', '')
 
 /** Code that throws on an old Node. It ignores Bun and Deno, whose Node version does not describe their features. */
 export const NODE_CHECK = `{
   const { node, bun, deno } = process.versions
-  const [major, minor] = node.split('.').map(Number)
-  if (!bun && !deno && (major < ${MAJOR_MIN} || (major === ${MAJOR_MIN} && minor < ${MINOR_MIN})))
-    throw new Error('Node ' + node + ' is too old for StreamBus: use ${VERSION_MIN} or newer (https://nodejs.org)')
+  if (!bun && !deno && parseInt(node, 10) < ${MAJOR_MIN})
+    throw new Error('Node ' + node + ' is too old for StreamBus: use ${MAJOR_MIN} or newer (https://nodejs.org)')
 }
 `
 

@@ -40,7 +40,7 @@ export function parsePromql(text: string): Expr {
 export function mapDurations(text: string, replace: (duration: string) => string): string {
   let result = ''
   let copied = 0
-  for (const cursor = syntaxTree(text).cursor(); cursor.next(); ) {
+  for (const cursor = syntaxTree(text).cursor(); cursor.next();) {
     const literal = text.slice(cursor.from, cursor.to)
     if (cursor.name !== 'NumberDurationLiteralInDurationContext' || !DURATION.test(literal)) continue
     result += text.slice(copied, cursor.from) + replace(literal)
@@ -63,7 +63,7 @@ export function parseDuration(text: string): number {
  */
 function withoutTimeShifts(text: string): string {
   let result = text
-  for (const cursor = syntaxTree(text).cursor(); cursor.next(); ) {
+  for (const cursor = syntaxTree(text).cursor(); cursor.next();) {
     if (cursor.name !== 'OffsetExpr' && cursor.name !== 'StepInvariantExpr') continue
     let shifted = operand(cursor.node)
     while (/^(Binary|Unary|Offset|StepInvariant)Expr$/.test(shifted.name)) {
@@ -81,7 +81,7 @@ function syntaxTree(text: string): Node {
     variable === undefined ? whole : '1'.repeat(whole.length)
   )
   const tree = parser.parse(masked)
-  for (const cursor = tree.cursor(); cursor.next(); ) {
+  for (const cursor = tree.cursor(); cursor.next();) {
     if (cursor.type.isError) throw new PromqlError(`syntax error at position ${cursor.from}`)
   }
   return tree.topNode

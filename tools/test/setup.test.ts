@@ -58,10 +58,10 @@ describe.skipIf(process.platform === 'win32')('the Node that runs the commands',
   }
 
   test('is the packaged Node, else a recent Node of the machine, else none', () => {
-    const [old, recent] = [fakeNode('old', 'v20.20.2'), fakeNode('recent', 'v26.0.0')]
+    const [old, recent] = [fakeNode('old', 'v24.21.0'), fakeNode('recent', 'v26.0.0')]
     expect(findNode(root, old)).toBeUndefined()
     expect(findNode(root, recent)).toBe(recent)
-    const packaged = fakeNode('node_modules/.bin/node', 'v24.21.0')
+    const packaged = fakeNode('node_modules/.bin/node', 'v26.15.1')
     expect(findNode(root, old)).toBe(packaged)
     expect(findNode(root, recent)).toBe(packaged)
   })
@@ -136,6 +136,7 @@ describe('package-lock.json', () => {
     expect(without.filter(place => !HAS_FALLBACK.test(place))).toEqual([])
   })
 
+  // These packages do not declare their libc. After an update, add the field to the lock file again.
   test('a Node for glibc does not get in the way of the one that Alpine has', () => {
     const nodes = Object.keys(packages).filter(place => packages[place]?.bin?.['node'] !== undefined)
     expect(nodes.length).toBeGreaterThan(3)

@@ -1,5 +1,5 @@
 // Tests the resource file format: errors, spellings, and the round trip of user text.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parse as parseAs } from 'yaml'
 import { parseSpec } from '../src/file/parse.ts'
@@ -118,7 +118,7 @@ describe('errors', () => {
     expect(message).not.toContain('hunter2')
   })
 
-  it('are the only outcome of a mutated file', () => {
+  it('are the only outcome of a mutated file', async () => {
     const token = fc.constantFrom(
       ...'{}[]:,-&*!|>"\'#?%\n\t \0'.split(''),
       '<<: ',
@@ -128,7 +128,7 @@ describe('errors', () => {
       '---\n'
     )
     const edit = fc.tuple(fc.nat(SAMPLE.length), fc.nat(12), token)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(edit, { minLength: 1, maxLength: 4 }), edits => {
         const text = edits.reduce((so, [at, cut, added]) => so.slice(0, at) + added + so.slice(at + cut), SAMPLE)
         expect(errorOf(text)).toMatch(/^$|^f.yaml/)
@@ -139,11 +139,11 @@ describe('errors', () => {
   })
 })
 
-it('writes user text so that it is read back unchanged, also by a YAML 1.1 parser', () => {
+it('writes user text so that it is read back unchanged, also by a YAML 1.1 parser', async () => {
   const special = ['no', '1e3', '007', '~', 'null', '<<', '=', '0x1f', '1:30', '2026-01-01', '__proto__', '*', '']
   const unit = fc.constantFrom(...special, ...' \n\r\t#:-"\'\\a\u0085\u2028\ufeff\0'.split(''), '😀')
   const text = fc.oneof(fc.constantFrom(...special), fc.string({ unit, maxLength: 6 }), fc.string({ unit: 'grapheme' }))
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (name, value) => {
       const yaml = toYaml({ groups: new Map([[name, { config: { key: value } }]]) }, [name])
       const [group] = parse(yaml).groups ?? []

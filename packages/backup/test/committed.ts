@@ -8,7 +8,7 @@ export function committedIn(log: Log): Pair[] {
   const records: Pair[] = []
   const untilOffset = log.firstUndecidedOffset < 0 ? log.logEndOffset : log.firstUndecidedOffset
   const aborted = log.abortedTransactions(log.logStartOffset, untilOffset)
-  for (let fromOffset = log.logStartOffset; fromOffset < untilOffset; ) {
+  for (let fromOffset = log.logStartOffset; fromOffset < untilOffset;) {
     const read = log.read({ fromOffset, untilOffset, bytesMax: 1 << 20, minOneBatch: true })
     const buffer = read.buffer ?? Buffer.alloc(0)
     walkBatches(buffer, (at, sizeBytes) => {

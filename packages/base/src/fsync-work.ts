@@ -46,7 +46,7 @@ export function directoryFsync(disk: Disk, path: string): Fsync {
  * for an fsync, pass that fsync as `pendingFsync`.
  */
 export function runBlocking<Result>(work: Generator<Fsync | void, Result, void>, pendingFsync?: Fsync): Result {
-  for (let fsync: Fsync | void = pendingFsync; ; ) {
+  for (let fsync: Fsync | void = pendingFsync; ;) {
     const error = typeof fsync === 'function' ? errorOf(fsync) : null
     const step: IteratorResult<Fsync | void, Result> = error === null ? work.next() : work.throw(error)
     if (step.done === true) return step.value

@@ -12,7 +12,7 @@ export function withStartupWait(disk: Disk): Disk {
 
 /** Repeats an operation that fails on a held file, with growing delays, for as long as `mayWait` allows. */
 export function retryWhileHeld<T>(run: () => T, mayWait: HeldFileWait, sleep: (ms: number) => void): T {
-  for (let waitedMs = 0; ; ) {
+  for (let waitedMs = 0; ;) {
     try {
       return run()
     } catch (error) {

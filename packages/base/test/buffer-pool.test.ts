@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BufferPool } from '../src/index.ts'
 
@@ -32,8 +32,8 @@ test('trim drops only the buffers that were idle since the previous trim', () =>
   expect(pool.take(1024)).not.toBe(unused)
 })
 
-test('never hands one buffer to two owners and never keeps more than its limit', () => {
-  fc.assert(
+test('never hands one buffer to two owners and never keeps more than its limit', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: -8, max: 3_000_000 }), { maxLength: 60 }), steps => {
       const pool = new BufferPool(1 << 21)
       const held: Buffer[] = []

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { multilinePosixWord, setVariableCommand, shellArguments, shellWord } from '../src/format.ts'
 
@@ -38,10 +38,10 @@ it('arguments that look like options are preceded by --', () => {
   expect(shellArguments(['x-', 'y'])).toBe('x- y')
 })
 
-it.for(['sh', 'bash'])('%s reads back what was written', (shell, { skip }) => {
+it.for(['sh', 'bash'])('%s reads back what was written', async (shell, { skip }) => {
   skip(spawnSync(shell, ['-c', ':']).status !== 0, `${shell} is not installed`)
   const text = fc.oneof(fc.string({ unit: 'grapheme', maxLength: 20 }), fc.string({ unit: SPECIAL, maxLength: 6 }))
-  const texts = fc.sample(fc.oneof(text, fc.string({ maxLength: 20 })), 200)
+  const texts = await fc.sample(fc.oneof(text, fc.string({ maxLength: 20 })), { numRuns: 200 })
   const words = texts
     // An argument cannot contain NUL.
     .filter(each => !each.includes('\0'))
@@ -53,8 +53,10 @@ it.for(['sh', 'bash'])('%s reads back what was written', (shell, { skip }) => {
   expect(stdout.split('\0').slice(0, -1)).toEqual(words)
 })
 
-it('PowerShell runs no part of a word that is quoted for a POSIX shell', ({ skip }) => {
-  const words = fc.sample(fc.string({ unit: SPECIAL, maxLength: 6 }), 200).map(each => `${each};exit 1;${each}`)
+it('PowerShell runs no part of a word that is quoted for a POSIX shell', async ({ skip }) => {
+  const words = (await fc.sample(fc.string({ unit: SPECIAL, maxLength: 6 }), { numRuns: 200 })).map(
+    each => `${each};exit 1;${each}`
+  )
   const commands = words.map(multilinePosixWord).map(word => `ignore ${word} --option=${word}`)
   const input = `function ignore {}; & ([scriptblock]::Create([Console]::In.ReadToEnd() + "\n'done'"))`
   setPlatform(platform)
@@ -81,9 +83,9 @@ describe('on Windows', () => {
     expect(setVariableCommand('NAME', 'C:\\a b')).toBe("$env:NAME = 'C:\\a b'")
   })
 
-  it('PowerShell reads back what was written', ({ skip }) => {
+  it('PowerShell reads back what was written', async ({ skip }) => {
     const text = fc.oneof(fc.string({ unit: SPECIAL, maxLength: 6 }), fc.string({ unit: 'grapheme', maxLength: 20 }))
-    const words = fc.sample(text, 200).map(each => each.toWellFormed())
+    const words = (await fc.sample(text, { numRuns: 200 })).map(each => each.toWellFormed())
     const print = 'ConvertTo-Json -EscapeHandling EscapeNonAscii @($args | ForEach-Object { "$_" })'
     const script = Buffer.from(`& { ${print} } ${words.map(shellWord).join(' ')}`, 'utf16le').toString('base64')
     setPlatform(platform)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { decodeText, TextError, textDecoding } from '../src/index.ts'
 
@@ -33,10 +33,10 @@ describe.each(Object.entries(ENCODED))('%s', (_, { mark, encode }) => {
     expect(decodeText(Buffer.from(mark))).toBe('')
   })
 
-  test('with a BOM is transcoded to UTF-8 at any chunk boundaries', () => {
+  test('with a BOM is transcoded to UTF-8 at any chunk boundaries', async () => {
     // UTF-16 that begins with a NUL character looks like the UTF-32 BOM.
     const whole = fc.string({ unit: 'binary', maxLength: 20 }).filter(text => !text.startsWith('\0'))
-    fc.assert(
+    await fc.assert(
       fc.property(whole, fc.array(fc.nat(9), { maxLength: 20 }), (text, cuts) => {
         const bytes = Buffer.concat([Buffer.from(mark), encode(text)])
         expect(streamed(bytes, cuts).toString()).toBe(text)
@@ -54,8 +54,8 @@ function streamed(bytes: Buffer, lengths: readonly number[]): Buffer {
   return Buffer.concat([...out, decoding.end()])
 }
 
-test('a stream without a BOM passes through unchanged and uncopied', () => {
-  fc.assert(
+test('a stream without a BOM passes through unchanged and uncopied', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 12 }), fc.array(fc.nat(3)), (bytes, cuts) => {
       const isMarked = Object.values(ENCODED).some(({ mark }) => mark.every((byte, at) => byte === bytes[at]))
       fc.pre(!isMarked)

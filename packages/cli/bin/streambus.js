@@ -3,22 +3,19 @@
 // Plain JavaScript, so that any Node can run it: an old one gets a sentence instead of a stack trace. With the compile
 // cache `--help` takes 40 ms instead of 90 ms.
 
-/** The first Node version that runs TypeScript, as in a clone, and that has zstd. */
-const MAJOR_MIN = 22
-const MINOR_MIN = 18
+const MAJOR_MIN = 26
 
 // Both report a recent Node version.
 const other = ['Bun', 'Deno'].find(name => process.versions[name.toLowerCase()] !== undefined)
 if (other !== undefined) {
   process.stderr.write(
-    `streambus: ${other} is not supported, Node ${MAJOR_MIN}.${MINOR_MIN} or newer is needed (https://nodejs.org)\n`
+    `streambus: ${other} is not supported, Node ${MAJOR_MIN} or newer is needed (https://nodejs.org)\n`
   )
   process.exit(1)
 }
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
-if (major < MAJOR_MIN || (major === MAJOR_MIN && minor < MINOR_MIN)) {
+if (Number.parseInt(process.versions.node, 10) < MAJOR_MIN) {
   process.stderr.write(
-    `streambus: Node ${process.versions.node} is too old, ${MAJOR_MIN}.${MINOR_MIN} or newer is needed (https://nodejs.org)\n`
+    `streambus: Node ${process.versions.node} is too old, ${MAJOR_MIN} or newer is needed (https://nodejs.org)\n`
   )
   process.exit(1)
 }

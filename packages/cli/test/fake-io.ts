@@ -3,6 +3,7 @@ import { PassThrough, Readable } from 'node:stream'
 import type { Clock } from '@streambus/base'
 import { nodeClock } from '@streambus/base/node'
 import { formatAddress } from '@streambus/wire-client'
+import { readBuffered } from '../../../tools/read-buffered.ts'
 import type { Io } from '../src/io.ts'
 import { runCli } from '../src/program.ts'
 import { Sink } from '../src/sink.ts'
@@ -61,9 +62,5 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
     }
   }
   const exitCode = await (options.program ?? runCli)(args, io)
-  return { exitCode, stdout: everything(stdout), stderr: everything(stderr).toString() }
-}
-
-function everything(stream: PassThrough): Buffer {
-  return (stream.read() as Buffer | null) ?? Buffer.alloc(0)
+  return { exitCode, stdout: readBuffered(stdout), stderr: readBuffered(stderr).toString() }
 }

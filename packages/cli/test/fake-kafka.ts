@@ -121,7 +121,7 @@ export class FakeKafka {
     this.#sockets.add(socket)
     socket.on('error', () => {})
     socket.on('close', () => this.#sockets.delete(socket))
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       try {
         for (const frame of framer.push(chunk)) if (!socket.destroyed) this.#respond(socket, frame)
       } catch {

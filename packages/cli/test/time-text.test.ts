@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseAge, parseDuration, parsePastTime, parseTime, type TimeIo } from '../src/time-text.ts'
 import { UsageError } from '../src/usage-error.ts'
@@ -122,8 +122,8 @@ describe('a time', () => {
     expect(() => parse(text)).toThrow(hint)
   })
 
-  it('is what toISOString printed', () => {
-    fc.assert(
+  it('is what toISOString printed', async () => {
+    await fc.assert(
       fc.property(
         fc.date({ min: new Date(0), max: new Date('9999-12-31T23:59:59.999Z'), noInvalidDate: true }),
         date => {

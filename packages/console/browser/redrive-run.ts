@@ -65,7 +65,7 @@ export async function countRecords(initialRun: Run, { signal, isStopping, onProg
   let { cursor } = run
   onProgress(run)
   try {
-    for (let isAll = false; !isAll; ) {
+    for (let isAll = false; !isAll;) {
       if (isStopping()) return onProgress({ ...run, phase: 'stopped' })
       const previousCount = run.remaining
       const body = { durationMs: REQUEST_DURATION_MS, ...(cursor !== null && { cursor }) }
@@ -94,7 +94,7 @@ export async function sendRecords(
   onProgress(run)
   try {
     save()
-    for (let isAll = false; !isAll; ) {
+    for (let isAll = false; !isAll;) {
       if (isStopping()) return onProgress({ ...run, phase: 'stopped' })
       const body = { cursor: run.cursor ?? '', durationMs: REQUEST_DURATION_MS, ...(skip !== null && { skip }) }
       for await (const line of progressOf(`${parameters}&rate=${rate}&dry=0`, body, signal)) {

@@ -46,7 +46,7 @@ function sharedLines(
     }
   }
   const pairs: (readonly [number, number])[] = []
-  for (let left = 0, right = 0; left < oldLines.length && right < newLines.length; ) {
+  for (let left = 0, right = 0; left < oldLines.length && right < newLines.length;) {
     if (oldLines[left] === newLines[right]) pairs.push([left++, right++])
     else if (lengthAt(left + 1, right) >= lengthAt(left, right + 1)) left++
     else right++

@@ -1,13 +1,13 @@
 // Compares the history's ring buffer with a plain list, and tests quantiles between two samples.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { GROUPS_SAMPLE_MS, History, quantileBetween } from '../src/history.ts'
 import { Ring } from '../src/ring.ts'
 
 describe('Ring', () => {
-  test('has the same points as a list of all values would give', () => {
+  test('has the same points as a list of all values would give', async () => {
     const value = fc.oneof(fc.integer({ min: 0, max: 1000 }), fc.constant(Number.NaN))
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(value, { maxLength: 60 }),
         fc.integer({ min: 1, max: 20 }),

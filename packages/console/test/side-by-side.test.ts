@@ -1,11 +1,11 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { sideBySide } from '../browser/side-by-side.ts'
 
 const text = fc.array(fc.constantFrom('{', '}', 'a', 'b'), { maxLength: 12 })
 
-test('each side reproduces its text, and all common lines are aligned', () => {
-  fc.assert(
+test('each side reproduces its text, and all common lines are aligned', async () => {
+  await fc.assert(
     fc.property(text, text, (old, fresh) => {
       const rows = sideBySide(old, fresh)
       expect(rows.flatMap(row => row.oldLine ?? [])).toEqual(old)

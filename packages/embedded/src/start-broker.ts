@@ -149,7 +149,7 @@ class SupervisedBroker implements EmbeddedBroker {
 
   async #supervise(first: Attachment): Promise<void> {
     const { signal } = this.#stopping
-    for (let attachment: Attachment | null = first; attachment !== null; ) {
+    for (let attachment: Attachment | null = first; attachment !== null;) {
       const { record, lease } = attachment
       const isUsable = this.#adopt(record, first.record)
       const attachedMs = performance.now()

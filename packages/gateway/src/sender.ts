@@ -175,7 +175,7 @@ export class Sender implements Evictable {
     if (this.#onFlushed === null || socket.destroyed || this.#pieces.length === 0) return this.discard()
     const sliceBytes = this.takesTurns ? output.shareBytes(SLICE_BYTES_MAX) : this.byteLength
     socket.cork()
-    for (let room = sliceBytes; room > 0; ) {
+    for (let room = sliceBytes; room > 0;) {
       const { bytes } = this.#pieces[this.#index] as SharedBytes
       const slice = bytes.subarray(this.#position, this.#position + room)
       this.#position = (this.#position + slice.length) % bytes.length

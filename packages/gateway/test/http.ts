@@ -4,6 +4,7 @@ import { PassThrough, Readable } from 'node:stream'
 import { nodeClock } from '@streambus/base/node'
 import { runCli, Sink } from '@streambus/cli'
 import { expect } from 'vitest'
+import { readBuffered } from '../../../tools/read-buffered.ts'
 
 export const GATEWAY = { 'http.listener': '127.0.0.1:0' }
 export const NDJSON = { 'Content-Type': 'application/x-ndjson' }
@@ -61,7 +62,7 @@ export async function cli(bootstrap: string, line: string) {
   const streams = { stdin: Readable.from([]), stdout: new Sink(output), stderr: new Sink(output) }
   const io = { ...streams, env: {}, clock: nodeClock, onInterrupt: () => () => {} }
   const exitCode = await runCli(['-b', bootstrap, ...line.split(' ')], io)
-  const text = String(output.read() ?? '')
+  const text = String(readBuffered(output))
   expect(exitCode, text).toBe(0)
   return text
 }

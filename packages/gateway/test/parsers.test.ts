@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { HttpError } from '../src/http-error.ts'
 import { jacksonJson } from '../src/produce/json-key.ts'
@@ -21,7 +21,7 @@ const compacted = (source: string) => JSON.stringify(JSON.parse(source))
 const parse = (text: string, format: V2Format) =>
   [...v2Records(text, { format, partition: null, batchBytesMax: 100_000 })].filter(record => record !== undefined)
 
-test('the source texts of items and members parse to their values', () => {
+test('the source texts of items and members parse to their values', async () => {
   const property = fc.property(fc.dictionary(fc.string(), json), indent, (object, space) => {
     const texts = Object.entries(object).map(([name, value]) => [name, JSON.stringify(value)])
     const members = membersOf(` ${JSON.stringify(object, null, space)}\n`)
@@ -32,10 +32,10 @@ test('the source texts of items and members parse to their values', () => {
     )
     expect(items.map(compacted)).toEqual(texts.map(([, text]) => text))
   })
-  fc.assert(property, OPTIONS)
+  await fc.assert(property, OPTIONS)
 })
 
-test('the items of an array are valid exactly if the array is', () => {
+test('the items of an array are valid exactly if the array is', async () => {
   const inside = fc.string({
     unit: fc.constantFrom('1', '1', ',', ',', '[', ']', '{', '}', '"', '\\', ' '),
     maxLength: 6
@@ -50,7 +50,7 @@ test('the items of an array are valid exactly if the array is', () => {
   const property = fc.property(inside, text => {
     expect(valuesOf(itemsOf(`[${text}]`))).toEqual(valuesOf([`[${text}]`])?.[0])
   })
-  fc.assert(property, { ...OPTIONS, numRuns: 3000 })
+  await fc.assert(property, { ...OPTIONS, numRuns: 3000 })
 })
 
 // The part `json-keys` of the `http` campaign compares random keys with Jackson itself.
@@ -65,7 +65,7 @@ test.for([
   expect(jacksonJson(expected)).toBe(expected)
 })
 
-test('lines end as in a regular expression, and an error has the number of its line', () => {
+test('lines end as in a regular expression, and an error has the number of its line', async () => {
   const valueOf = (value: Buffer) => String(value) as never
   const text = fc.string({ unit: fc.constantFrom('\r', '\n', ' ', '1') })
   const property = fc.property(text, body => {
@@ -77,7 +77,7 @@ test('lines end as in a regular expression, and an error has the number of its l
     if (invalidIndex >= 0) expect(parsed).toThrow(`line ${invalidIndex + 1} `)
     else expect(parsed()).toEqual(lines.filter(line => line.trim() !== ''))
   })
-  fc.assert(property, OPTIONS)
+  await fc.assert(property, OPTIONS)
 })
 
 test('a JSON key that would take long to serialize is stored as it is', () => {
@@ -103,7 +103,7 @@ test.for([
   expect(() => parse(body, 'json')).toThrow(cause)
 })
 
-test('any v2 body gives records or an HttpError', () => {
+test('any v2 body gives records or an HttpError', async () => {
   const fields = ['key', 'value', 'partition', 'timestamp', 'headers', '__proto__']
   const records = fc.array(fc.dictionary(fc.constantFrom(...fields), fc.oneof(json, fc.base64String(), fc.nat())))
   const body = fc.oneof(
@@ -120,11 +120,11 @@ test('any v2 body gives records or an HttpError', () => {
       outcomes.add('error')
     }
   })
-  fc.assert(property, OPTIONS)
+  await fc.assert(property, OPTIONS)
   expect(outcomes.size).toBe(3)
 })
 
-test('a position survives its text, which needs no escaping in a URL', () => {
+test('a position survives its text, which needs no escaping in a URL', async () => {
   const place = fc.oneof(
     fc.record({ offset: fc.nat().map(n => n * 1e6), leaderEpoch: fc.integer({ min: -1 }) }),
     fc.constant({ offset: EARLIEST, leaderEpoch: -1 })
@@ -137,5 +137,5 @@ test('a position survives its text, which needs no escaping in a URL', () => {
     }
     expect(parsePosition(encodeURIComponent(formatPosition(position)))).toEqual(position)
   })
-  fc.assert(property, OPTIONS)
+  await fc.assert(property, OPTIONS)
 })

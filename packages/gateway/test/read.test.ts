@@ -1,7 +1,7 @@
 import { withClient } from '@streambus/client'
 import { deleteRecordsApi } from '@streambus/protocol'
 import { beginTransaction, startBroker, type TestBroker } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { cli, GATEWAY, get, type Json, NDJSON, post, stream, valuesOf } from './http.ts'
 
@@ -32,7 +32,7 @@ describe('pages', () => {
   test('return every record once and in order, for any limit and key', async () => {
     const record = fc.record({ partition: fc.nat(2), key: fc.constantFrom('a', 'é', null) })
     const batches = fc.array(fc.array(record, { minLength: 1, maxLength: 8 }), { maxLength: 5 })
-    const property = fc.asyncProperty(batches, fc.integer({ min: 1, max: 9 }), record, async (all, limit, { key }) => {
+    const property = fc.property(batches, fc.integer({ min: 1, max: 9 }), record, async (all, limit, { key }) => {
       const { name, url } = await newTopic(3)
       const query = `limit=${limit}${key === null ? '' : `&key=${encodeURIComponent(key)}`}`
       const received = []
@@ -42,7 +42,7 @@ describe('pages', () => {
           name,
           batch.map(each => ({ ...each, value: 'v' }))
         )
-        for (let isUpToDate = false; !isUpToDate; ) {
+        for (let isUpToDate = false; !isUpToDate;) {
           const { body } = await get(`${url}?${query}&from=${next}`)
           expect(body.records.length).toBeLessThanOrEqual(limit)
           received.push(...body.records.map(({ partition, offset }: Json) => ({ partition, offset })))

@@ -8,8 +8,8 @@ const bounds = fc
   .map(list => list.toSorted((a, b) => a - b))
 
 describe('cells compared with naive models', () => {
-  it('a counter is the sum of what was added', () => {
-    fc.assert(
+  it('a counter is the sum of what was added', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat()), counts => {
         const counter = new Counter()
         for (const count of counts) counter.add(count)
@@ -18,8 +18,8 @@ describe('cells compared with naive models', () => {
     )
   })
 
-  it('a histogram counts each value in the first bucket whose bound is not below it', () => {
-    fc.assert(
+  it('a histogram counts each value in the first bucket whose bound is not below it', async () => {
+    await fc.assert(
       fc.property(bounds, values, (limits, observed) => {
         const histogram = new Histogram(limits)
         for (const value of observed) histogram.observe(value)
@@ -50,8 +50,8 @@ describe('cells compared with naive models', () => {
     }
   })
 
-  it('a summary has nearest-rank quantiles of its window, and the count and sum of all values', () => {
-    fc.assert(
+  it('a summary has nearest-rank quantiles of its window, and the count and sum of all values', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 1000 })), observed => {
         const summary = new Summary()
         for (const value of observed) summary.observe(value)

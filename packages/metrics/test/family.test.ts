@@ -16,10 +16,10 @@ describe('Family', () => {
     expect(family.child('Fetch', 'local')).not.toBe(family.child('Fetch', 'remote'))
   })
 
-  it('keeps values apart whatever characters they hold', () => {
+  it('keeps values apart whatever characters they hold', async () => {
     // Few strings of few characters, so that joins which look alike do occur.
     const text = fc.string({ unit: fc.constantFrom('a', ',', '"'), maxLength: 2 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(fc.tuple(text, text), { selector: pair => JSON.stringify(pair) }), pairs => {
         const family = new Family(['a', 'b'] as const, create)
         expect(new Set(pairs.map(pair => family.child(...pair))).size).toBe(pairs.length)
@@ -27,8 +27,8 @@ describe('Family', () => {
     )
   })
 
-  it('sends everything beyond its limit to one overflow child, so that the sum over all stays right', () => {
-    fc.assert(
+  it('sends everything beyond its limit to one overflow child, so that the sum over all stays right', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string()), fc.integer({ min: 1, max: 4 }), (names, childrenMax) => {
         const family = new Family(['client'] as const, create, childrenMax)
         for (const name of names) family.child(name).add(1)
@@ -39,10 +39,10 @@ describe('Family', () => {
     )
   })
 
-  it('adds evicted children to the overflow child, so that the sum does not decrease', () => {
+  it('adds evicted children to the overflow child, so that the sum does not decrease', async () => {
     const family = new Family(['group', 'reason'] as const, create, 4)
     const names = ['a', 'b', 'c', OVERFLOW_LABEL]
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.constantFrom(...names), fc.nat(2), fc.nat(9), fc.boolean())), steps => {
         for (const [group, reason, count, isGone] of steps) {
           const before = sumOf(family)

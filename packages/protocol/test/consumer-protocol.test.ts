@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   consumerProtocolAssignment,
@@ -91,8 +91,8 @@ test.skipIf(definitionsMissing !== null).each([consumerProtocolSubscription, con
 )
 
 describe('round trip', () => {
-  test('a subscription, without what its version lacks', () => {
-    fc.assert(
+  test('a subscription, without what its version lacks', async () => {
+    await fc.assert(
       fc.property(subscription, given => {
         expect(decodeSubscription(encodeSubscription(given))).toEqual({
           ...given,
@@ -104,16 +104,16 @@ describe('round trip', () => {
     )
   })
 
-  test('an assignment', () => {
-    fc.assert(
+  test('an assignment', async () => {
+    await fc.assert(
       fc.property(assignment, given => {
         expect(decodeAssignment(encodeAssignment(given))).toEqual(given)
       })
     )
   })
 
-  test('the topics alone, from the prefix that all versions share', () => {
-    fc.assert(
+  test('the topics alone, from the prefix that all versions share', async () => {
+    await fc.assert(
       fc.property(subscription, given => {
         const found = decodeSubscription(encodeSubscription(given), 0)
         expect(found).toMatchObject({ version: 0, topics: given.topics, userData: given.userData, generationId: -1 })
@@ -136,14 +136,14 @@ describe('an unknown higher version is treated as the newest', () => {
   const more = fc.uint8Array().map(bytes => Buffer.from(bytes))
   const newer = fc.integer({ min: 4, max: 0x7fff })
 
-  test('when read', () => {
-    fc.assert(
+  test('when read', async () => {
+    await fc.assert(
       fc.property(subscription, newer, more, (given, declared, tail) => {
         const bytes = encodeSubscription({ ...given, version: 3 })
         expect(decodeSubscription(Buffer.concat([declaring(declared, bytes), tail]))).toEqual({ ...given, version: 3 })
       })
     )
-    fc.assert(
+    await fc.assert(
       fc.property(assignment, newer, more, (given, declared, tail) => {
         const bytes = encodeAssignment({ ...given, version: 3 })
         expect(decodeAssignment(Buffer.concat([declaring(declared, bytes), tail]))).toEqual({ ...given, version: 3 })
@@ -158,8 +158,8 @@ describe('an unknown higher version is treated as the newest', () => {
 })
 
 describe('invalid input throws only DecodeError', () => {
-  test('truncated at any byte', () => {
-    fc.assert(
+  test('truncated at any byte', async () => {
+    await fc.assert(
       fc.property(subscription, given => {
         const bytes = encodeSubscription(given)
         for (let end = 0; end < bytes.length; end++) {
@@ -168,7 +168,7 @@ describe('invalid input throws only DecodeError', () => {
       }),
       { numRuns: 30 }
     )
-    fc.assert(
+    await fc.assert(
       fc.property(assignment, given => {
         const bytes = encodeAssignment(given)
         for (let end = 0; end < bytes.length; end++) {
@@ -179,9 +179,9 @@ describe('invalid input throws only DecodeError', () => {
     )
   })
 
-  test('any bytes', () => {
+  test('any bytes', async () => {
     const bytes = fc.tuple(fc.integer({ min: -1, max: 4 }), fc.uint8Array({ maxLength: 40 }))
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, ([declared, rest]) => {
         const data = declaring(declared, Buffer.concat([Buffer.alloc(2), rest]))
         for (const decode of [decodeSubscription, decodeAssignment]) {

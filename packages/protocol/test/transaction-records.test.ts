@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeTransactionRecord, encodeTransactionRecord } from '../src/transaction-records.ts'
 
@@ -18,8 +18,8 @@ const value = fc.record({
   clientTransactionVersion: fc.integer({ min: 0, max: 2 })
 })
 
-test('any transaction record round-trips', () => {
-  fc.assert(
+test('any transaction record round-trips', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.option(value), (transactionalId, state) => {
       const { key, value: bytes } = encodeTransactionRecord({ transactionalId, value: state })
       expect(decodeTransactionRecord(key, bytes)).toEqual({ transactionalId, value: state })

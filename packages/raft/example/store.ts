@@ -26,7 +26,7 @@ export class Store implements StateMachine<number> {
 
 export function startStore(name: string, listen: string, founders: string[]): Promise<[Store, RaftNode<number>]> {
   const machine = new Store()
-  const snapshots = new ClassicLevel<string>(`data/${name}/snapshots`)
+  const snapshots = new ClassicLevel(`data/${name}/snapshots`)
   const options = { cluster: 'example', name, directory: `data/${name}`, listen, founders, machine, snapshots }
   return startRaftNode(options).then(node => [machine, node])
 }

@@ -174,14 +174,14 @@ export class RegistryState {
     if (idOwner !== undefined && idOwner.schema !== schema.schema) return
     this.#remove(subject, version)
     this.#sortedVersionCache.delete(subject)
-    getOrCreate(this.#subjects, subject, () => new Map<number, SchemaVersion>()).set(version, schema)
-    const versionsWithId = getOrCreate(ids.versions, id, () => new Map<string, SchemaVersion>())
+    this.#subjects.getOrInsertComputed(subject, () => new Map<number, SchemaVersion>()).set(version, schema)
+    const versionsWithId = ids.versions.getOrInsertComputed(id, () => new Map<string, SchemaVersion>())
     if ((versionsWithId.get(subject)?.version ?? 0) <= version) versionsWithId.set(subject, schema)
     ids.byGuid.set(guid, id)
     ids.max = Math.max(ids.max, id)
     for (const reference of schema.references) {
       const key = referenceKey(relativeTo(subject, reference.subject), reference.version)
-      getOrCreate(this.#referrers, key, () => new Set<SchemaVersion>()).add(schema)
+      this.#referrers.getOrInsertComputed(key, () => new Set<SchemaVersion>()).add(schema)
     }
   }
 
@@ -220,7 +220,12 @@ export class RegistryState {
   }
 
   #idsOf(context: string): ContextIds {
-    return getOrCreate(this.#ids, context, () => ({ max: 0, recordedMax: 0, versions: new Map(), byGuid: new Map() }))
+    return this.#ids.getOrInsertComputed(context, () => ({
+      max: 0,
+      recordedMax: 0,
+      versions: new Map(),
+      byGuid: new Map()
+    }))
   }
 }
 
@@ -240,14 +245,6 @@ function latestWithId(id: number, versions: Iterable<SchemaVersion>): SchemaVers
 
 function referenceKey(subject: string, version: number): string {
   return `${version} ${subject}`
-}
-
-function getOrCreate<K, V>(map: Map<K, V>, key: K, create: () => V): V {
-  const existingValue = map.get(key)
-  if (existingValue !== undefined) return existingValue
-  const newValue = create()
-  map.set(key, newValue)
-  return newValue
 }
 
 function setOrDelete<K, V>(map: Map<K, V>, key: K, value: V | null): void {

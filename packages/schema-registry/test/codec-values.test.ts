@@ -1,5 +1,5 @@
 // No value changes silently: it is written as it is meant, or there is an error or a warning.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type CodecOptions, type RecordCodec, recordCodec } from '../src/codec/index.ts'
 
@@ -63,9 +63,9 @@ describe('Avro', () => {
     expect(() => avro(type).encode(`{"a":${value}}`)).toThrow(problem)
   })
 
-  test('a decimal round-trips through consume and produce', () => {
+  test('a decimal round-trips through consume and produce', async () => {
     const codec = avro({ ...DECIMAL, precision: 18 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.integer(), fc.integer({ min: 0x3030, max: 0x3939 })), cents => {
         const bytes = codec.encode(`{"a":${cents}e-2}`)
         expect(codec.encode(codec.decode(bytes))).toEqual(bytes)

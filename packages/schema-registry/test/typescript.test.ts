@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { typeScriptOf } from '../src/typescript/index.ts'
 import { avroPair } from './schema/avro/pairs.ts'
@@ -109,10 +109,10 @@ test('schemas without a record have the requested name', () => {
   expect(typeScriptOf({ schemaType: 'PROTOBUF', schema: '', references: NONE }, 'x')).toBeNull()
 })
 
-test('the generated types compile for every schema', () => {
+test('the generated types compile for every schema', async () => {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'streambus-types-'))
   try {
-    const samples = fc.sample(avroPair, { numRuns: 100, seed: 1 })
+    const samples = await fc.sample(avroPair, { numRuns: 100, seed: 1 })
     for (const [index, { reader }] of samples.entries()) {
       const types = typeScriptOf({ schemaType: 'AVRO', schema: reader, references: NONE }, 'orders') ?? ''
       fs.writeFileSync(path.join(folder, `${index}.ts`), types)

@@ -153,7 +153,7 @@ export class LogTail {
     const fillerLimits = { endOffset: this.#endOffset, leaderEpoch, latestEpoch: this.#layout.epochs.latestEpoch }
     const remainingFiller = restOfFiller(bytes, fillerLimits)
     if (remainingFiller !== null) this.#appendBatches(remainingFiller, 0, remainingFiller.length, onMarker)
-    for (let position = remainingFiller === null ? 0 : HEADER_BYTES; position < bytes.length; ) {
+    for (let position = remainingFiller === null ? 0 : HEADER_BYTES; position < bytes.length;) {
       const { active, epochs } = this.#layout
       const bytesMax = this.#config.segmentBytes - active.sizeBytes
       const offsetMax = active.baseOffset + MAX_RELATIVE_OFFSET

@@ -204,7 +204,7 @@ class ChunkReader {
   /** The CRC-32C of the bytes [from, end), or −1 if the file is too short. */
   crcOf(from: number, end: number): number {
     let crc = 0
-    for (let position = from; position < end; ) {
+    for (let position = from; position < end;) {
       if (!this.tryLoad(position, 1)) return -1
       const partEnd = Math.min(end, this.#end)
       crc = crc32c(this.bytes.subarray(position - this.start, partEnd - this.start), crc)

@@ -1,5 +1,5 @@
 import { readWhole } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { withChecksumLine } from '../src/directory/checkpoints.ts'
 import { EpochCache } from '../src/epoch-cache.ts'
@@ -17,11 +17,11 @@ function bruteForce(epochs: readonly number[], requested: number, end: number, l
   return [floor < 0 ? requested : floor, firstLater < 0 ? end : firstLater]
 }
 
-test('end offsets agree with a list of every offset’s epoch, also after a restart', () => {
+test('end offsets agree with a list of every offset’s epoch, also after a restart', async () => {
   const steps = fc.array(fc.record({ jump: fc.integer({ min: 1, max: 3 }), records: fc.integer({ min: 1, max: 4 }) }), {
     maxLength: 12
   })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, list => {
       const disk = newDisk()
       const cache = new EpochCache(disk, PATH)

@@ -1,5 +1,5 @@
 import { stampOffsetAndEpoch } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AppendError, type Log } from '../src/index.ts'
 import { StoredBatch } from '../src/segment/stored-batch.ts'
@@ -84,7 +84,7 @@ function stateOf(log: Log): unknown {
 test('a follower has the records, producers and transactions of its leader, after a crash too', async () => {
   const cuts = fc.array(fc.integer({ min: 1, max: 6 }), { minLength: 1, maxLength: 10 })
   await fc.assert(
-    fc.asyncProperty(STEPS, cuts, async (steps, sizes) => {
+    fc.property(STEPS, cuts, async (steps, sizes) => {
       const leader = openLog(newDisk()).log
       const batches = lead(leader, steps)
       const disk = newDisk()

@@ -1,5 +1,5 @@
 import { readWhole } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LogCopy } from '../src/index.ts'
 import { DIRECTORY } from './helpers.ts'
@@ -20,13 +20,13 @@ function truncate({ world }: LogRun, back: number): void {
 }
 
 // After a power loss, a finished copy has the files of the log, whatever happened between its chunks.
-test('planted: the copy of a moved log is not fsynced', () => {
+test('planted: the copy of a moved log is not fsynced', async () => {
   const steps = fc.oneof(
     { weight: 4, arbitrary: LOG_STEPS.filter(step => step.do !== 'restart') },
     { weight: 2, arbitrary: fc.record({ do: fc.constant('copy' as const), chunks: fc.nat(12) }) },
     { weight: 1, arbitrary: fc.record({ do: fc.constant('truncate' as const), back: fc.nat(6) }) }
   )
-  fc.assert(
+  await fc.assert(
     fc.property(LOG_CONFIGS, fc.array(steps, { maxLength: 80, size: 'max' }), (config, all) => {
       const run = new LogRun(config)
       const { disk, log } = run.world

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../testkit/src/memory-disk.ts'
 import { AppendError, type Log } from '../src/index.ts'
@@ -249,7 +249,7 @@ const commands = fc.commands(
 
 test('a log behaves like a list of batches through appends, retries, truncation, deletion, restarts and power losses', async () => {
   await fc.assert(
-    fc.asyncProperty(commands, async list => {
+    fc.property(commands, async list => {
       const setup = () => {
         const disk = newDisk()
         return {

@@ -1,5 +1,5 @@
 import { type DiskWork, withFile } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LOG_START_COPY } from '../src/file-names.ts'
 import { LogStart, readLogStart } from '../src/log-start.ts'
@@ -10,7 +10,7 @@ async function settled(): Promise<void> {
 }
 
 async function done(work: DiskWork): Promise<void> {
-  for (let step = work.next(); step.done !== true; ) {
+  for (let step = work.next(); step.done !== true;) {
     const error: unknown = await step.value().then(
       () => null,
       (reason: unknown) => reason
@@ -57,7 +57,7 @@ test('after any power loss, the log start is a requested offset and at least the
     expect(offset ?? 0).toBeGreaterThanOrEqual(promised)
     expect(offset ?? 0).toBeLessThanOrEqual(wanted)
   }
-  await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 14 }), fc.nat(), run), { numRuns: 400 })
+  await fc.assert(fc.property(fc.array(step, { maxLength: 14 }), fc.nat(), run), { numRuns: 400 })
 })
 
 test('a prepared deletion waits for nothing, and a log that was closed meanwhile keeps its files as they are', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { countExpired, maxRetained, type RetentionSettings } from '../src/retention.ts'
 import { append, DIRECTORY, newDisk, openLog, readAll, SMALL, settle, TestClock } from './helpers.ts'
@@ -7,7 +7,7 @@ const NOW_MS = 10_000
 const HOUR_MS = 3_600_000
 const MIB = 1024 * 1024
 
-test('the rule, by size, by time and by log start, for any segments', () => {
+test('the rule, by size, by time and by log start, for any segments', async () => {
   const segment = fc.record({
     sizeBytes: fc.nat(100),
     maxTimestampMs: fc.integer({ min: -1, max: NOW_MS }),
@@ -19,7 +19,7 @@ test('the rule, by size, by time and by log start, for any segments', () => {
     logStartOffset: fc.nat(30),
     deletableEndOffset: fc.nat(40)
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(segment, { minLength: 1, maxLength: 8 }), limits, (specs, limit) => {
       let offset = 0
       const segments = specs.map(({ sizeBytes, maxTimestampMs, records }) => {

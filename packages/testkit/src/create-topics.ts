@@ -6,9 +6,7 @@ import { type SettingValues, settingsAsText } from './setting-values.ts'
 
 /** A topic's value schema, as an object or as source text. */
 export type TopicSchema =
-  | { readonly avro: object | string }
-  | { readonly json: object | string }
-  | { readonly protobuf: string }
+  { readonly avro: object | string } | { readonly json: object | string } | { readonly protobuf: string }
 
 export interface TopicOptions {
   /** Default: the broker's `num.partitions`, which defaults to 1. */

@@ -42,7 +42,7 @@ type InProcess = Awaited<ReturnType<typeof startBroker>>
 function countIn({ broker }: InProcess, topic: string): number {
   const log = broker.parts?.partitions.find(topic, 0)?.log
   let count = 0
-  for (let fromOffset = log?.logStartOffset ?? 0; log !== undefined && fromOffset < log.logEndOffset; ) {
+  for (let fromOffset = log?.logStartOffset ?? 0; log !== undefined && fromOffset < log.logEndOffset;) {
     const read = log.read({ fromOffset, untilOffset: log.logEndOffset, bytesMax: 1, minOneBatch: true })
     count += read.buffer?.readInt32BE(57) ?? 0
     fromOffset = read.nextOffset

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { historyFaults, NO_FAULTS } from '../src/history.ts'
 
@@ -23,9 +23,9 @@ test('duplicate sent values are rejected, because they are ambiguous', () => {
   expect(() => historyFaults({ sent: ['a', 'a'], acknowledged: [], read: [] })).toThrow('unique')
 })
 
-test('swapping, doubling or dropping any record of an intact history is seen', () => {
+test('swapping, doubling or dropping any record of an intact history is seen', async () => {
   const histories = fc.uniqueArray(fc.string(), { minLength: 2, maxLength: 50 })
-  fc.assert(
+  await fc.assert(
     fc.property(histories, fc.nat(), (values, at) => {
       const index = at % (values.length - 1)
       const faults = (read: readonly string[]): number =>

@@ -1,5 +1,5 @@
 import { replaceWhole } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { MemoryDisk } from '../src/memory-disk.ts'
 
@@ -126,7 +126,7 @@ test('an asynchronous directory fsync covers earlier entries, once it completes'
   expect([seen, survivors()]).toEqual([[null], ['before']])
 })
 
-test('random writes and truncations match a byte array, before and after a power loss', () => {
+test('random writes and truncations match a byte array, before and after a power loss', async () => {
   const step = fc.oneof(
     fc.record({
       kind: fc.constant('write'),
@@ -141,7 +141,7 @@ test('random writes and truncations match a byte array, before and after a power
       fill: fc.constant(0)
     })
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), steps => {
       const disk = new MemoryDisk()
       const file = withFile(disk)

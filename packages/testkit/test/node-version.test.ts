@@ -2,11 +2,11 @@ import { spawnSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { requireSupportedNode } from '../src/node-version.ts'
 
-test.each(['20.20.2', '22.17.9'])('Node %s is rejected by name', version => {
-  expect(() => requireSupportedNode(version)).toThrow(`Node ${version} is too old for StreamBus: use 22.18 or newer`)
+test.each(['20.20.2', '25.9.0'])('Node %s is rejected by name', version => {
+  expect(() => requireSupportedNode(version)).toThrow(`Node ${version} is too old for StreamBus: use 26 or newer`)
 })
 
-test.each(['22.18.0', '24.0.0', process.versions.node])('Node %s is accepted', version => {
+test.each(['26.0.0', '27.0.0', process.versions.node])('Node %s is accepted', version => {
   expect(() => requireSupportedNode(version)).not.toThrow()
 })
 

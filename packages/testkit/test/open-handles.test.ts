@@ -50,7 +50,7 @@ function openHandles(): string[] {
 /** The handles opened since `before` that are still open after a few event loop turns, which closing needs. */
 async function leftOpen(before: readonly string[]): Promise<string[]> {
   let left: string[] = []
-  for (let turn = 0; turn < 100; ) {
+  for (let turn = 0; turn < 100;) {
     await new Promise(resolve => setImmediate(resolve))
     left = openHandles()
     for (const kind of before) if (left.includes(kind)) left.splice(left.indexOf(kind), 1)

@@ -39,7 +39,7 @@ async function holding() {
     field: keyof P
   ) => ids.map(id => responses.find(({ topicId }) => topicId === id)?.partitions[0]?.[field])
   await Promise.all([produce(app, 'orders'), produce(app, 'audit')])
-  for (let held = 0; held < 2; ) {
+  for (let held = 0; held < 2;) {
     const { responses } = await fetch([])
     held += responses.flatMap(({ partitions }) => partitions.flatMap(each => each.acquiredRecords)).length
   }

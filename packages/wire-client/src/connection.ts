@@ -129,7 +129,7 @@ export class Connection {
       waitsWhileThrottled: options.waitsWhileThrottled === true,
       renewSession: () => this.#renewSession()
     })
-    socket.on('data', chunk => this.#receive(chunk))
+    socket.on('data', (chunk: Buffer) => this.#receive(chunk))
     options.answers?.listen(
       frame => this.#handleResponse(frame),
       error => this.#failNotKafka(error)

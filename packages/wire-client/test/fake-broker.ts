@@ -35,7 +35,7 @@ export interface FakeBroker {
 export function startFrames(script: Script): Promise<FakeBroker> {
   return startBytes(socket => {
     const framer = new Framer(1 << 20)
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       for (const frame of framer.push(chunk)) {
         const reader = new WireReader(frame)
         script({ socket, header: decodeRequestHeader(reader), reader })

@@ -3,9 +3,9 @@ import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { InFlight } from '../src/in-flight.ts'
 
-it('returns a pending request once, null for an abandoned one, and undefined for other ids', () => {
+it('returns a pending request once, null for an abandoned one, and undefined for other ids', async () => {
   const step = fc.tuple(fc.constantFrom('add', 'take', 'abandon'), fc.nat(40))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), steps => {
       const inFlight = new InFlight()
       const model = new Map<number, 'waiting' | 'abandoned'>()

@@ -121,7 +121,7 @@ class KcatClient implements CompatClient {
 /** `offset time keyBytes valueBytes|key value|headers`, lengths −1 for null. */
 function parseRecords(printed: Buffer): ReadRecord[] {
   const records: ReadRecord[] = []
-  for (let at = 0; at < printed.length; ) {
+  for (let at = 0; at < printed.length;) {
     const bar = printed.indexOf('|', at)
     const [offset = 0, timestampMs = 0, keyBytes = 0, valueBytes = 0] = printed
       .toString('latin1', at, bar)

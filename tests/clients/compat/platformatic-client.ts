@@ -30,7 +30,7 @@ const AT = { earliest: -2n, latest: -1n } as const
 
 /** Sends Fetch requests directly to the leader, because the client's stream API always joins a group. */
 class PlatformaticClient implements CompatClient {
-  readonly version = '@platformatic/kafka 2.12.1'
+  readonly version = '@platformatic/kafka 2.20.0'
   readonly codecs = CODECS
   readonly sendsEmptyValues = true
   readonly resetsItself = false

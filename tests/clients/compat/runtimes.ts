@@ -21,14 +21,14 @@ export const openJava: OpenClient = async bootstrap => {
   const classpath = await kafkaClasspath()
   if (classpath === null) return NO_KAFKA
   const client = await WorkerClient.open('java', ['-cp', classpath, path.join(CLIENTS, 'Worker.java'), bootstrap])
-  return client ?? 'java 17 or newer is not on the PATH'
+  return client ?? 'java 25 or newer is not on the PATH'
 }
 
 export const NO_KAFKA =
   'no Kafka jars: install Maven, or set STREAMBUS_KAFKA_CLASSPATH to the libs/* of an Apache Kafka distribution'
 
 const KAFKA_VERSION = '4.4.0'
-const LOG4J = 'org.apache.logging.log4j:log4j-slf4j-impl:2.24.3'
+const LOG4J = 'org.apache.logging.log4j:log4j-slf4j-impl:2.26.1'
 
 /** Class path of Apache Kafka's broker, client and tools: from the environment, or else from Maven Central. */
 export async function kafkaClasspath(): Promise<string | null> {

@@ -25,7 +25,7 @@ const SEED = 20_260_921
 export function writeText(path: string, bytes: number): LineFile {
   const prng = new SeededPrng(SEED)
   const lines: string[] = []
-  for (let size = 0; size < bytes; ) {
+  for (let size = 0; size < bytes;) {
     const line = textLine(prng, lines.length)
     lines.push(line)
     size += Buffer.byteLength(line) + 1

@@ -34,7 +34,7 @@ export async function signUrl(gateway: Gateway, topic: string, key: string | nul
 export async function readPages(gateway: Gateway, topic: string): Promise<StoredRecord[]> {
   type Page = { records: StoredRecord[]; next: string; up_to_date: boolean }
   const records: StoredRecord[] = []
-  for (let from = 'earliest'; ; ) {
+  for (let from = 'earliest'; ;) {
     const page = await request<Page>(gateway, 'GET', `/topics/${topic}?from=${from}`)
     records.push(...page.records)
     if (page.up_to_date) return records

@@ -12,7 +12,7 @@ const ALL = [...SUITES.keys()].join()
 
 const USAGE = `usage: npm run test:long kafka-suites -- [options]
 
-Needs JDK 17 or newer, Maven and sort.
+Needs JDK 25 or newer, Maven and sort.
 
   --only A,B  the suites to run (default ${ALL})
   --kills N   broker kills in each of copier and streams, whose input grows with N (default 10)

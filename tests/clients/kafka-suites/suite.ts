@@ -44,7 +44,7 @@ export interface Suite {
 
 export async function suiteClasspath(): Promise<string> {
   const classpath = (await isOnPath('java')) ? await jars(PACKAGES) : null
-  if (classpath === null) throw new Error('java (JDK 17 or newer) and mvn must be on the PATH')
+  if (classpath === null) throw new Error('java (JDK 25 or newer) and mvn must be on the PATH')
   return classpath
 }
 

@@ -52,12 +52,12 @@ const go: Client = {
   name: 'franz-go',
   tool: 'go',
   packages: [
-    'github.com/twmb/franz-go@v1.22.4',
+    'github.com/twmb/franz-go@v1.22.6',
     'github.com/twmb/franz-go/pkg/sr@v1.9.0',
     'github.com/hamba/avro/v2@v2.31.0'
   ],
   async install(home, packages) {
-    fs.writeFileSync(path.join(home, 'go.mod'), 'module streambus.test/registry\n\ngo 1.26\n')
+    fs.writeFileSync(path.join(home, 'go.mod'), 'module streambus.test/registry\n\ngo 1.27\n')
     await step('go', '-C', home, 'get', ...packages)
   },
   command(home) {
@@ -70,7 +70,7 @@ const go: Client = {
 const clients: readonly Client[] = [
   python,
   node('@kafkajs/confluent-schema-registry', 'kafkajs-client.mjs', [
-    '@kafkajs/confluent-schema-registry@3.9.0',
+    '@kafkajs/confluent-schema-registry@4.1.0',
     'kafkajs@2.2.4'
   ]),
   node('@confluentinc/schemaregistry', 'schemaregistry-client.mjs', ['@confluentinc/schemaregistry@1.10.1']),

@@ -17,7 +17,7 @@ export function issue(
 /** A self-signed RSA CA as an operator might have it: with another name, key identifier and signature than ours. */
 export function createRsaCa(): KeyAndCertificate {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
-  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+  const key = privateKey.export({ type: 'pkcs8', format: 'pem' })
   const signer = forge.pki.privateKeyFromPem(key)
   const certificate = forge.pki.createCertificate()
   const name = [

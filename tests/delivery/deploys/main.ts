@@ -34,9 +34,9 @@ const TOOLS = [
   'next@16.5.3',
   'react@19.3.1',
   'react-dom@19.3.1',
-  '@nestjs/common@12.8.0',
-  '@nestjs/core@12.8.0',
-  '@nestjs/platform-express@12.8.0'
+  '@nestjs/common@12.9.0',
+  '@nestjs/core@12.9.0',
+  '@nestjs/platform-express@12.9.0'
 ]
 const NPM_INSTALL = ['install', '--no-audit', '--no-fund', '--loglevel=error']
 /** About three seconds of load after each deploy, in which a broker notices that its directory was deleted. */

@@ -35,7 +35,7 @@ const LANGUAGES = Object.keys(TOOLCHAINS) as Language[]
 
 const USAGE = `usage: npm run test:long examples -- [options]
 
-Needs npm, Python 3, JDK 17 or newer with Maven, Go, and their package registries. Skips a language without its tools.
+Needs npm, Python 3, JDK 25 or newer with Maven, Go, and their package registries. Skips a language without its tools.
 The tutorial needs Linux, git, script, and the default ports of a local cluster.
 
   --only A,B       the parts to run (default: all of ${PARTS.map(({ name }) => name).join(', ')})

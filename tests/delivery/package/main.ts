@@ -20,13 +20,13 @@ BUILD_LIBRDKAFKA=0 and NPM_CONFIG_BUILD_FROM_SOURCE=true.`
 const ROOT = path.join(import.meta.dirname, '../../..')
 const TOOLS = [
   'publint@0.3.25',
-  '@arethetypeswrong/cli@0.18.5',
-  'pnpm@11.29.1',
+  '@arethetypeswrong/cli@0.18.6',
+  'pnpm@12.31.0',
   'yarn@1.22.22',
-  '@yarnpkg/cli-dist@4.18.1'
+  '@yarnpkg/cli-dist@4.19.0'
 ]
-const CLIENT = '@platformatic/kafka@2.12.1'
-const RUNNERS = [CLIENT, 'vitest@5.1.0', 'jest@30.5.2', 'mocha@12.0.3', 'typescript@7.0.2', '@types/node@24.19.2']
+const CLIENT = '@platformatic/kafka@2.20.0'
+const RUNNERS = [CLIENT, 'vitest@5.1.2', 'jest@30.5.2', 'mocha@12.0.3', 'typescript@7.1.2', '@types/node@26.6.13']
 /** The fault examples also run with these. Confluent's client downloads or compiles a native module. */
 const CLIENTS = [
   ['kafkajs', 'kafkajs@2.2.4'],
@@ -39,10 +39,10 @@ const QUEUE_TOOLS = [
   'esbuild@0.28.2',
   'jest@30.5.2',
   'typescript@5.9.3',
-  '@types/node@24.19.2',
-  '@nestjs/common@12.7.2',
-  '@nestjs/core@12.7.0',
-  '@opentelemetry/api@1.9.1',
+  '@types/node@26.6.13',
+  '@nestjs/common@12.9.0',
+  '@nestjs/core@12.9.0',
+  '@opentelemetry/api@1.10.0',
   '@opentelemetry/sdk-trace-node@2.12.2'
 ]
 

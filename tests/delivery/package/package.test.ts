@@ -7,7 +7,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { gunzipSync } from 'node:zlib'
 import { type TempDir, tempDir } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { encodeStore } from '../../clients/security/keystores.ts'
 import { checkedPorts, LOCAL_DEFAULTS } from '../../clients/security/listed-ports.ts'
@@ -49,7 +49,7 @@ afterAll(() => directory.remove())
 test('the installed command starts a broker, which gives back what it was sent', async () => {
   const seed = Number(process.env['SEED'] ?? Date.now())
   const text = fc.string({ unit: 'grapheme', minLength: 1 }).filter(line => !/[\r\n]/.test(line))
-  const lines = fc.sample(text, { seed, numRuns: 50 })
+  const lines = await fc.sample(text, { seed, numRuns: 50 })
   expect(await roundTripThroughCli(project, lines), `SEED=${seed}`).toEqual(lines)
 })
 
@@ -157,10 +157,10 @@ test('streambus/queue loads where require cannot load ES modules, as in Jest', (
 
 test('every entry point rejects an old Node', () => {
   const imitate =
-    "Object.defineProperty(process.versions, 'node', { value: '22.17.0' }); delete process.getBuiltinModule"
+    "Object.defineProperty(process.versions, 'node', { value: '24.21.0' }); delete process.getBuiltinModule"
   const oldNode = [project.node, '--import', `data:text/javascript,${imitate}`]
   checkOldNode(project, oldNode)
-  expect(() => run(project, [...oldNode, path.join(ROOT, 'tools/package/build.mjs')])).toThrow('22.18 or newer')
+  expect(() => run(project, [...oldNode, path.join(ROOT, 'tools/package/build.mjs')])).toThrow('26 or newer')
 })
 
 const LOADED_BY_QUEUE = `

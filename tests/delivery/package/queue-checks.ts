@@ -77,5 +77,5 @@ export function checkNest(project: Project): void {
 export function checkOldNode(project: Project, node: readonly string[]): void {
   const scripts = ['', '/queue', '/testkit', '/vitest'].map(entry => ['-e', `import('streambus${entry}')`])
   for (const args of [...scripts, ['-e', "require('streambus/queue')"], ['node_modules/streambus/bin/streambus.js']])
-    assert.throws(() => run(project, [...node, ...args]), /Node [\d.]+ is too old.* 22\.18 or newer/)
+    assert.throws(() => run(project, [...node, ...args]), /Node [\d.]+ is too old.* 26 or newer/)
 }

@@ -80,10 +80,9 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'compaction and retention': checkCleanup,
   'delete, undelete and purge a topic': checkDeletion,
   'the console and the metrics': checkAdminPort,
-  'native modules': async ({ broker, platform }) => {
-    const expected = NATIVE_MODULES.filter(name => !platform.unloadableModules?.includes(name))
+  'native modules': async ({ broker }) => {
     const loaded = new Set(broker.output.match(/(?<=^native module: )\S+/gm))
-    assert.deepEqual([...loaded].map(file => file.replace(/\..*/, '')).sort(), expected)
+    assert.deepEqual([...loaded].map(file => file.replace(/\..*/, '')).sort(), NATIVE_MODULES)
     return [...loaded].join(', ')
   },
   'a second broker is refused the directory and the port': async installation => {

@@ -53,8 +53,8 @@ export async function checkOnDocker(folder: string, cleanup: Cleanup): Promise<v
  * the Dockerfile's packages, because the engine has no network.
  */
 async function createBaseImage(folder: string): Promise<void> {
-  const debian = await installed('streambus-debian', ['bookworm'], (home, [release = '']) =>
-    step('debootstrap', '--variant=minbase', release, path.join(home, 'root'))
+  const debian = await installed('streambus-debian', ['bookworm', 'libatomic1'], (home, [release = '', library]) =>
+    step('debootstrap', '--variant=minbase', `--include=${library}`, release, path.join(home, 'root'))
   )
   const base = path.join(folder, 'base')
   const project = createProject(path.join(folder, 'manifests'))

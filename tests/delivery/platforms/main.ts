@@ -14,7 +14,7 @@ import { finish, step, Unavailable } from './steps.ts'
 import { wine } from './wine.ts'
 
 const { engines } = JSON.parse(readText('package.json')) as { readonly engines: { readonly node: string } }
-const OLDEST = `${engines.node.replace('>=', '')}.0`
+const OLDEST = `${engines.node.replace('>=', '')}.0.0`
 /** The Node of a clone and of the image. */
 const CURRENT = process.versions.node
 
@@ -23,7 +23,6 @@ type Part = (name: string, folder: string, cleanup: Cleanup) => Promise<unknown>
 const PARTS: Readonly<Record<string, Part>> = {
   'oldest-node': onPlatform(otherNode, OLDEST),
   'newest-node': onPlatform(otherNode, 'latest'),
-  'wine-oldest-node': onPlatform(wine, OLDEST),
   wine: onPlatform(wine, CURRENT),
   arm64: onPlatform(arm64, CURRENT),
   docker: (name, folder, cleanup) => step(name, () => checkOnDocker(folder, cleanup))

@@ -38,9 +38,12 @@ const validity = { fromMs: Date.now() - 60_000, days: 2 }
 const ca = makeCertificate({ commonName: 'test CA', authority: null, ...validity })
 const server = makeCertificate({ commonName: 'kafka', authority: ca, hosts: ['kafka', 'localhost'], ...validity })
 const client = makeCertificate({ commonName: 'app', authority: ca, ...validity })
-const encryptedKey = createPrivateKey(server.key)
-  .export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: `key-${SECRET}` })
-  .toString()
+const encryptedKey = createPrivateKey(server.key).export({
+  type: 'pkcs8',
+  format: 'pem',
+  cipher: 'aes-256-cbc',
+  passphrase: `key-${SECRET}`
+})
 
 const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule'
 const TLS = ['security.protocol=SSL', `ssl.ca.pem=${ca.certificate}`]

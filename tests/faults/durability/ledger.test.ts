@@ -1,5 +1,5 @@
 import { SeededPrng } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { Faults } from './faults.ts'
 import { PartitionLedger, type PartitionRead, type ReadRecord } from './ledger.ts'
@@ -105,8 +105,8 @@ describe('invalid logs', () => {
   })
 })
 
-test('any single record taken away, doubled or exchanged is noticed', () => {
-  fc.assert(
+test('any single record taken away, doubled or exchanged is noticed', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 2 ** 31 }), fc.integer({ min: 2, max: 40 }), (seed, count) => {
       const prng = new SeededPrng(seed)
       const long = new PartitionLedger('t-0')
@@ -131,8 +131,8 @@ test('any single record taken away, doubled or exchanged is noticed', () => {
   )
 })
 
-test('a value is known by every one of its bytes', () => {
-  fc.assert(
+test('a value is known by every one of its bytes', async () => {
+  await fc.assert(
     fc.property(fc.nat(65_535), fc.nat(), fc.nat(), fc.nat(254), (producer, sequence, at, by) => {
       const value = makeValue({ producer, sequence })
       expect(readValue(value)).toEqual({ producer, sequence })

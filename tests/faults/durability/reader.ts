@@ -35,7 +35,7 @@ async function readOnce(connection: Connection, place: Place): Promise<Partition
   const endOffset = await offsetAt(connection, place, LATEST)
   const records: ReadRecord[] = []
   let sizeBytes = 0
-  for (let next = logStartOffset; next < endOffset; ) {
+  for (let next = logStartOffset; next < endOffset;) {
     const batches = await fetchFrom(connection, place, next)
     const before = next
     sizeBytes += batches.length

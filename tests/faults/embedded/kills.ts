@@ -35,7 +35,7 @@ export async function killUnderLoad({ folder, seed, kills }: KillOptions): Promi
   const counts = { application: 0, broker: 0, both: 0 }
   try {
     let current = start('0')
-    for (let done = 0; done < kills; ) {
+    for (let done = 0; done < kills;) {
       if (current.hasExited) current = start(String(applications.length))
       if (prng.below(EARLY_KILLS_ONE_IN) > 0) await nextAcknowledgement(current)
       await sleep(prng.below(KILL_DELAY_MS_MAX))

@@ -67,7 +67,7 @@ export function fullDisks(cleanup: Cleanup): Fault {
 /** Appends to the file until its disk is full. */
 export function fill(file: string): void {
   const chunk = Buffer.alloc(CHUNK_BYTES, 1)
-  for (let size = CHUNK_BYTES; size >= 1; ) {
+  for (let size = CHUNK_BYTES; size >= 1;) {
     try {
       fs.appendFileSync(file, chunk.subarray(0, size))
     } catch (error) {

@@ -63,7 +63,7 @@ export class Writer {
 
   /** Waits until every partition has acknowledged a write since `sinceMs`. Throws on a timeout. */
   async goesOnSince(sinceMs: number): Promise<void> {
-    for (const deadlineMs = runningMs() + RESUME_MS_MAX; ; ) {
+    for (const deadlineMs = runningMs() + RESUME_MS_MAX; ;) {
       const [waiting] = [...this.#lastMs].find(([, lastMs]) => lastMs < sinceMs) ?? []
       if (waiting === undefined) return
       if (runningMs() > deadlineMs) {

@@ -127,15 +127,7 @@ export interface ScheduleCall extends Call<unknown> {
 }
 
 export type QueueEvent =
-  | Sent
-  | Received
-  | HandlerEvent
-  | Permits
-  | AddCall
-  | CancelCall
-  | MoveCall
-  | LookupCall
-  | ScheduleCall
+  Sent | Received | HandlerEvent | Permits | AddCall | CancelCall | MoveCall | LookupCall | ScheduleCall
 export type Recorder = (event: QueueEvent) => void
 
 type Interceptor = <Res>(api: { readonly key: number }, body: unknown, send: () => Promise<Res>) => Promise<Res>

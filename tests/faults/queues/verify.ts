@@ -28,7 +28,7 @@ export async function drain(session: Session, groups: readonly Group[]): Promise
   const { clock } = session
   for (const group of groups) {
     let last = { problem: '', sinceMs: clock.monotonicMs() }
-    for (let problem = await backlogProblem(session, group); problem !== null; ) {
+    for (let problem = await backlogProblem(session, group); problem !== null;) {
       if (problem !== last.problem) last = { problem, sinceMs: clock.monotonicMs() }
       holds(clock.monotonicMs() - last.sinceMs < STUCK_MS, 'BACKLOG', () => `for ${STUCK_MS} ms, ${last.problem}`)
       await sleep(clock, POLL_MS)

@@ -9,7 +9,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { batchAt, EPOCH, partitionOf, putCut, putPack, putSegment } from './built-cut.ts'
 import { committedIn, openOfflineLog, readExtents, run, savedCut, verifyLogs } from './parts.ts'
 import { testStore } from './test-store.ts'
-import { collect, place } from './tiered-topic.ts'
+import { place } from './tiered-topic.ts'
 
 async function emptyStore(): Promise<ObjectStore> {
   const store = await openStore((await testStore()).url)
@@ -240,14 +240,14 @@ test('downloads run in parallel, and at most one window ahead of the reader', as
 test('a large extent is assembled from several requests', async () => {
   const bytes = Buffer.alloc(9 << 20, 'abcdefg')
   const { store, get, extents } = fakeStore(bytes, 1)
-  const [result] = await collect(readExtents(store, extents))
+  const [result] = await Array.fromAsync(readExtents(store, extents))
   expect([bytes.equals(result as Buffer), get.mock.calls.length]).toEqual([true, 2])
 })
 
 test('a corrupt response is repeated, and an outage is not reported as damage', async () => {
   const { store, get, extents } = fakeStore(Buffer.from('abc'), 1)
   get.mockResolvedValueOnce(Buffer.from('abd'))
-  expect(await collect(readExtents(store, extents))).toEqual([Buffer.from('abc')])
+  expect(await Array.fromAsync(readExtents(store, extents))).toEqual([Buffer.from('abc')])
   get.mockRejectedValue(new StoreError('unavailable', 'down'))
-  await expect(collect(readExtents(store, extents))).rejects.toThrow('down')
+  await expect(Array.fromAsync(readExtents(store, extents))).rejects.toThrow('down')
 })

@@ -37,16 +37,10 @@ export async function writeHistory(bootstrap: string): Promise<string> {
   return lines.join('')
 }
 
-export async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
-  const all: T[] = []
-  for await (const item of items) all.push(item)
-  return all
-}
-
 export async function keysIn(url: string, prefix = ''): Promise<string[]> {
   const store = await openStore(url)
   try {
-    return (await collect(store.list(prefix))).map(({ key }) => key)
+    return (await Array.fromAsync(store.list(prefix))).map(({ key }) => key)
   } finally {
     store.close()
   }

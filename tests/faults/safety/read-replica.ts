@@ -79,7 +79,7 @@ export async function readReplica(
 /** Splits and validates the batches. Omits an incomplete batch at the end of the response. */
 function checkedBatches(bytes: Buffer, where: string): Buffer[] {
   const batches: Buffer[] = []
-  for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
     const end = at + AT.length + 4 + bytes.readInt32BE(at + AT.length)
     if (end > bytes.length && at > 0) break
     const batch = bytes.subarray(at, Math.max(at, end))

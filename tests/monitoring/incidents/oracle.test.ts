@@ -1,5 +1,5 @@
 // The oracle of the incident campaign, the shortened alert rules, and the list of scenarios.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { parseDuration } from '../../../tools/promql/index.ts'
@@ -147,9 +147,9 @@ test('only the windows that are no longer than `for` are shortened', () => {
   })
 })
 
-test('shortened durations keep their order', () => {
+test('shortened durations keep their order', async () => {
   const msOf = (minutes: number): number => parseDuration(shortened({ expr: 'a', for: `${minutes}m` }).for)
-  fc.assert(fc.property(fc.nat(90), fc.nat(90), (a, b) => msOf(a) <= msOf(a + b) && msOf(a + b) <= 155_000))
+  await fc.assert(fc.property(fc.nat(90), fc.nat(90), (a, b) => msOf(a) <= msOf(a + b) && msOf(a + b) <= 155_000))
 })
 
 test('each scenario has a unique name that is usable as a prefix, and a source', () => {

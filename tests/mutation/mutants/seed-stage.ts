@@ -51,7 +51,7 @@ async function runSharedSeeds(board: Scoreboard, options: SeedStageOptions): Pro
     triesMax * (mutant.name === undefined ? 1 : NAMED_TRIES_FACTOR) - board.passed(mutant).seeds
   const pending = (): Mutant[] => board.alive.filter(mutant => !hasFeatures(mutant) && triesLeft(mutant) > 0)
   const baselines = new Baselines(options.catalog)
-  for (let done = 0; done < seedCount && pending().length > 0; ) {
+  for (let done = 0; done < seedCount && pending().length > 0;) {
     const length = Math.min(Math.max(done, FIRST_ROUND_SEEDS), seedCount - done)
     const seeds = Array.from({ length }, (_, i) => firstSeed + done + i)
     await distribute(simulators, seeds, async (seed, simulator) => {

@@ -101,7 +101,7 @@ async function runNamedTests(
   mutantId: string
 ): Promise<(test: TestName) => string | undefined> {
   const files = [...new Set(tests.map(({ file }) => file))]
-  const pattern = `(${tests.map(({ title }) => title.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')).join('|')})$`
+  const pattern = `(${tests.map(({ title }) => RegExp.escape(title)).join('|')})$`
   const { results } = await runVitest(files, mutantId, PLANTED_MS_MAX * files.length, pattern)
   return ({ file, title }) =>
     results.find(({ name }) => relative(name) === file)?.assertionResults.find(each => each.title === title)?.status

@@ -1,8 +1,8 @@
 // Describes the types of the package's `exports` as plain data, using the TypeScript checker on the sources.
 import fs from 'node:fs'
 import path from 'node:path'
-import type { Node } from 'typescript/unstable/ast'
-import * as ts from 'typescript/unstable/sync'
+import type { Node } from 'typescript/ast'
+import * as ts from 'typescript/sync'
 
 /** A primitive type or a key of `Declarations.types`; a union; or an object or function. */
 export type Shape = string | Shape[] | Members
@@ -53,7 +53,7 @@ export function packageDeclarations(root: string): Declarations {
 export function declarationsOf(tsconfig: string, files: Readonly<Record<string, string>>): Declarations {
   const api = new ts.API({ cwd: path.dirname(tsconfig) })
   try {
-    const { checker, program } = api.updateSnapshot({ openProjects: [tsconfig] }).getProjects()[0] as ts.Project
+    const { checker, program } = api.createSnapshot({ openProjects: [tsconfig] }).getProjects()[0] as ts.Project
     const reader = new ShapeReader(checker)
     const exports: Record<string, Members> = {}
     for (const [specifier, file] of Object.entries(files)) {
@@ -100,7 +100,7 @@ class ShapeReader {
   #shape(type: ts.Type | undefined): Shape {
     if (type === undefined || type.isErrorType()) throw new Error('a public type does not compile')
     if (type.flags & ts.TypeFlags.TypeParameter) return 'type parameter'
-    let name = this.#checker.typeToString(type, undefined, ts.NodeBuilderFlags.NoTruncation)
+    let name = this.#checker.typeToString(type, undefined, ts.TypeFormatFlags.NoTruncation)
     if (!(type.flags & ts.TypeFlags.StructuredType) || this.#checker.isTupleType(type)) return name
     const symbol = type.getAliasSymbol() ?? classOrInterfaceOf(type)
     if (symbol === undefined || isFromLibrary(symbol)) return this.#structure(type)
@@ -167,7 +167,7 @@ class ShapeReader {
   #typeParameters(prefix: string, declaration: Syntax | undefined): Members {
     const members: Members = {}
     for (const [index, node] of Array.from(declaration?.typeParameters ?? []).entries()) {
-      const constraint = this.#checker.getConstraintOfTypeParameter(this.#checker.getTypeAtLocation(node) as ts.Type)
+      const constraint = (this.#checker.getTypeAtLocation(node) as ts.TypeParameter).getConstraint()
       members[`${prefix}<${index}>${node.defaultType ? '?' : ''}`] = constraint ? this.#shape(constraint) : 'unknown'
       if (node.defaultType)
         members[`${prefix}<${index}>=`] = this.#shape(this.#checker.getTypeAtLocation(node.defaultType))

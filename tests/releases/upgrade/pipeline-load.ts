@@ -33,7 +33,7 @@ export async function enableTiering(session: Session): Promise<void> {
 /** Pauses the source until each output has every acknowledged input exactly once. */
 export async function verifyPipeline({ client }: Session, pipeline: Pipeline): Promise<void> {
   pipeline.isSourceStopped = true
-  for (const deadlineMs = runningMs() + WAIT_MS_MAX; ; ) {
+  for (const deadlineMs = runningMs() + WAIT_MS_MAX; ;) {
     await sleep(POLL_MS)
     try {
       checkPipeline(await readContents(client), pipeline)
@@ -75,7 +75,7 @@ export function untilTiered(directory: string): Promise<void> {
  * returns their number. The CLI of `release` must find no corruption in any cut that it reads.
  */
 export async function verifyBackup(url: string, release: Release, segmentsBefore: number): Promise<number> {
-  for (const sinceMs = Date.now(), deadlineMs = runningMs() + WAIT_MS_MAX; ; ) {
+  for (const sinceMs = Date.now(), deadlineMs = runningMs() + WAIT_MS_MAX; ;) {
     await sleep(3 * POLL_MS)
     const output = await runCommand(release, 'restore', url, '--verify', '--json')
     const { createdAt, remoteSegments } = JSON.parse(output) as { createdAt: string; remoteSegments: number }

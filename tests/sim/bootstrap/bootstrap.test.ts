@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { addressOf, BootstrapWorld, type Settings } from './bootstrap-world.ts'
 
@@ -29,7 +29,7 @@ const brokers = fc.integer({ min: 2, max: 5 }).chain(count => {
 
 test('any orders, subsets, start times and restarts give exactly one cluster', { timeout: 120_000 }, async () => {
   const oneGroup = brokers.filter(all => isOneGroup(all.map(({ list }) => list)))
-  const property = fc.asyncProperty(oneGroup, fc.nat(), fc.constantFrom(0, 5, 200), async (all, seed, delayMsMax) => {
+  const property = fc.property(oneGroup, fc.nat(), fc.constantFrom(0, 5, 200), async (all, seed, delayMsMax) => {
     const world = new BootstrapWorld(seed, delayMsMax)
     for (const [node, { list, startsMs }] of all.entries()) {
       for (const atMs of startsMs) world.timeline.after(atMs, () => world.start(node, settingsOf(list)))

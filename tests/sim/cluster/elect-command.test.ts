@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module'
 import { PassThrough, Readable } from 'node:stream'
 import { expect, test } from 'vitest'
+import { readBuffered } from '../../../tools/read-buffered.ts'
 import { createPartition, startServing, valuesOf } from './partition-script.ts'
 import { clusterElect, Sink } from './parts.ts'
 import type * as simulation from './sim-cluster.ts'
@@ -16,7 +17,7 @@ async function electUnclean(cluster: simulation.SimCluster): Promise<{ exitCode:
   const io = { stdin: new Readable(), stdout: sink, stderr: sink, env: {}, clock, dial, onInterrupt: () => () => {} }
   const options = { bootstrap: addressOf(1), timeout: 2_000, yes: true, json: true, unclean: true }
   const exitCode = await clusterElect({ io, args: ['orders'], options })
-  return { exitCode, output: String(stream.read()) }
+  return { exitCode, output: String(readBuffered(stream)) }
 }
 
 test('an empty replica is not elected while another one is down or has records', async () => {

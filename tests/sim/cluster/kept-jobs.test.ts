@@ -234,7 +234,7 @@ test('a group that holds back retention for a day is a finding, until it has fin
 function openQueue(cluster: Cluster, name: string): Queue {
   const process = cluster.session()
   const runtime = { [RUNTIME]: { clock: process.clock, prng: process.random, dial: dialOf(process) } }
-  return new Queue(name, { bootstrap: cluster.bootstrap, codec: 'bytes' as never, onError() {}, ...runtime })
+  return new Queue(name, { bootstrap: cluster.bootstrap, codec: 'bytes', onError() {}, ...runtime })
 }
 
 test('a new queue runs delayed and postponed jobs beyond its retention, and has no retention risk', () =>

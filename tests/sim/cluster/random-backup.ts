@@ -71,7 +71,7 @@ export function randomLog(
     committedOffsets: committed.filter(isKept).sort((a, b) => a - b),
     restoredEnd: offset + [...open.values()].filter(offsets => offsets.some(isKept)).length,
     async *read() {
-      for (const rest = [...batches]; rest.length > 0; ) {
+      for (const rest = [...batches]; rest.length > 0;) {
         await beforeRead?.()
         yield Buffer.concat(rest.splice(0, random.between(1, 4)))
       }

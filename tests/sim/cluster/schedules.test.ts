@@ -111,7 +111,7 @@ test.each([0, 1])('an occurrence in partition %i is not repeated after its coord
     const queue = await openQueue(cluster, [[leader], [leader]])
     const { changedMs } = await queue.declare('keyless')
     const log = cluster.machine(leader).running!.partitions.find('jobs', index)!.log
-    for (const { logEndOffset } = log; log.logEndOffset === logEndOffset; ) await cluster.sleep(1)
+    for (const { logEndOffset } = log; log.logEndOffset === logEndOffset;) await cluster.sleep(1)
     await cluster.stop('power', id)
     await cluster.sleep(4_000)
     await queue.expectComplete('keyless', changedMs)

@@ -222,7 +222,7 @@ export class Deployment {
     const ids = Array.from({ length: COUNTS.jobs }, () => randomUUID())
     for (const id of ids) this.#waitingJobs.add(id)
     await Promise.all(ids.map(id => this.#queue.add(id, { id })))
-    assert((await this.#queue.add('again', { id: ids[0] as string })).isDuplicate, 'a job id is not known')
+    assert((await this.#queue.add('again', { id: ids[0] })).isDuplicate, 'a job id is not known')
     await until(() => this.#waitingJobs.size === 0, 'all jobs have run')
     await worker.close()
   }

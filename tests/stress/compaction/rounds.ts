@@ -103,7 +103,7 @@ async function produce(connection: Connection, key: string, value: string): Prom
 
 async function lastValues(connection: Connection, partition: number): Promise<Map<string, string>> {
   const values = new Map<string, string>()
-  for (let fetchOffset = 0; ; ) {
+  for (let fetchOffset = 0; ;) {
     const topics = [{ topic: TOPIC, partitions: [{ partition, fetchOffset, partitionMaxBytes: 1 << 20 }] }]
     const request = { maxWaitMs: 0, minBytes: 0, topics, forgottenTopicsData: [] }
     const records = (await connection.send(fetchApi, request, { version: 12 })).responses[0]?.partitions[0]?.records

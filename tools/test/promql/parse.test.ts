@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { namesIn, PromqlError, parseDuration, parsePromql, typeOf } from '../../promql/index.ts'
 import { hasPromtool, promtoolAccepts } from './promtool.ts'
@@ -83,16 +83,16 @@ test.skipIf(!hasPromtool)('promtool agrees with those lists (skipped without pro
   expect(promtoolAccepts(BAD)).toEqual(BAD.map(() => false))
 })
 
-test('reads what was printed', () => {
-  fc.assert(
+test('reads what was printed', async () => {
+  await fc.assert(
     fc.property(randomExpr, expr => {
       expect(parsePromql(print(expr))).toEqual(expr)
     })
   )
 })
 
-test.skipIf(!hasPromtool)('judges random expressions as promtool does (skipped without promtool)', () => {
-  const texts = fc.sample(randomExpr, 500).map(print)
+test.skipIf(!hasPromtool)('judges random expressions as promtool does (skipped without promtool)', async () => {
+  const texts = (await fc.sample(randomExpr, { numRuns: 500 })).map(print)
   const theirs = promtoolAccepts(texts)
   expect(texts.filter((text, index) => isTaken(text) !== theirs[index])).toEqual([])
 })

@@ -1,5 +1,5 @@
 // Generates random valid PromQL expressions for the parser tests.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Aggregation, Binary, Expr, Selector } from '../../promql/ast.ts'
 import { aggregations, functions } from '../../promql/functions.ts'
 

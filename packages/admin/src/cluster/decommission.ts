@@ -89,7 +89,7 @@ export async function decommissionBrokers(
   for (const id of memberIds) if (!liveIds.includes(id)) moves.push(...(await removeBroker(decommission, cluster, id)))
   // The controller drains at the pace of balancing, but only partitions with a leader, and while all brokers are live.
   const canDrain = balance !== null && liveIds.every(id => offlinePartitionsOn(state, id).length === 0)
-  for (let remainingIds = liveIds; remainingIds.length > 0; ) {
+  for (let remainingIds = liveIds; remainingIds.length > 0;) {
     const { brokers } = await describeCluster(cluster)
     const isDraining = canDrain && brokers.every(broker => broker.isThere || remainingIds.includes(broker.id))
     const id = await leaving.awaitNext(remainingIds, { isDraining })

@@ -45,7 +45,7 @@ function* levelTopic(role: Role, drafts: readonly Draft[], topic: string): Gener
     }
     return false
   }
-  for (let hasMoved = true; hasMoved; ) {
+  for (let hasMoved = true; hasMoved;) {
     const ascendingIds = brokerIds.toSorted((a, b) => counts.compare(topic, a, b))
     const sources = ascendingIds.filter(nodeId => counts.gap(topic, nodeId, ascendingIds[0] ?? nodeId) > 1)
     hasMoved = sources.reverse().some(source => relieve(source, ascendingIds))

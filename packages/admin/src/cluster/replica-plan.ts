@@ -33,7 +33,7 @@ export function* planInSteps(options: ReplicaPlanOptions): Generator<void, Plann
     if (repairsRacks) repairRacks(layout, draft)
     yield
   }
-  for (let changeCount = -1; changeCount !== layout.changeCount; ) {
+  for (let changeCount = -1; changeCount !== layout.changeCount;) {
     changeCount = layout.changeCount
     yield* levelCounts(layout.replicas, drafts)
     if (changeCount === layout.changeCount) yield* levelBytes(layout)
@@ -41,7 +41,7 @@ export function* planInSteps(options: ReplicaPlanOptions): Generator<void, Plann
   for (const draft of drafts) if (hasSameBrokers(draft)) layout.assign(draft, draft.partition.replicas)
   // For a partition that is reassigned anyway, changing the preferred leader costs nothing, so those come first.
   const leaderDrafts = [...drafts.filter(isChanged), ...drafts.filter(draft => isSpread && !isChanged(draft))]
-  for (let changeCount = -1; changeCount !== layout.changeCount; ) {
+  for (let changeCount = -1; changeCount !== layout.changeCount;) {
     changeCount = layout.changeCount
     yield* levelCounts(layout.leaders, leaderDrafts)
   }

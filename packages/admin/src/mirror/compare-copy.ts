@@ -105,7 +105,7 @@ async function readLatest(
 ): Promise<{ readonly latest: ReadonlyMap<string, LogRecord>; readonly hasLaterGaps: boolean }> {
   const latest = new Map<string, LogRecord>()
   const records = log.read(commonStart(range))
-  for (let laterCount = 0; ; ) {
+  for (let laterCount = 0; ;) {
     const { done: isDone, value } = await records.next()
     if (isDone) return { latest, hasLaterGaps: laterCount < value - range.end }
     if (value.key !== null && keys.has(value.key)) latest.set(value.key, value)

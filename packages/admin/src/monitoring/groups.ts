@@ -64,7 +64,7 @@ const INDIVIDUAL_REQUESTS_MAX = 20
 /** Throws UnreachableError, or the API's error message. */
 export async function listAdminGroups({ address, timeoutMs }: AdminRequest): Promise<AdminGroups> {
   const pages: PageJson[] = []
-  for (let cursor: string | null = ''; cursor !== null; ) {
+  for (let cursor: string | null = ''; cursor !== null;) {
     const query = cursor === '' ? '' : `?after=${encodeURIComponent(cursor)}`
     const page = (await getJson(address, `/api/v1/groups${query}`, timeoutMs)) as PageJson
     if (page.groups === undefined) throw new Error(page.message ?? '/api/v1/groups did not return a list of groups')

@@ -31,7 +31,7 @@ export async function readHistory(
   type Body = AdminHistory & { readonly nextAfter: string | null; readonly error?: string; readonly message?: string }
   const events: AdminEvent[] = []
   const missingIds = new Set<number>()
-  for (let cursor = {}; ; ) {
+  for (let cursor = {}; ;) {
     const pageLimit = String(Math.min(limit - events.length, PAGE_EVENTS_MAX))
     const query = new URLSearchParams({ ...parameters, ...cursor, limit: pageLimit }).toString()
     const body = await getInCamelCase<Body | null>(request, `/api/v1/history?${query}`)

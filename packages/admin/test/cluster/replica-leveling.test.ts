@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   type Candidate,
@@ -61,7 +61,7 @@ const anyBrokers = fc
   .array(fc.constantFrom('x', 'y', 'z'), { minLength: 4, maxLength: 7 })
   .map(racks => racks.map((rack, nodeId) => ({ nodeId, rack })))
 
-test('a plan keeps replication factors, uses every rack that it can, spares full brokers, and is stable', () => {
+test('a plan keeps replication factors, uses every rack that it can, spares full brokers, and is stable', async () => {
   const property = fc.property(anyPartitions, anyBrokers, fc.subarray([0, 4]), (partitions, brokers, fullIds) => {
     const options = { fullIds, isChosen: ({ index }: HeldPartition) => index % 5 !== 0 }
     const { moves, after, added } = balance(partitions, brokers, options)
@@ -79,19 +79,19 @@ test('a plan keeps replication factors, uses every rack that it can, spares full
     const withoutSizes = after.map(each => ({ ...each, sizeBytes: undefined }))
     expect(balance(withoutSizes, brokers, options).moves).toEqual([])
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
 })
 
-test('without racks, replica counts differ by at most one, per topic and in total', () => {
+test('without racks, replica counts differ by at most one, per topic and in total', async () => {
   const property = fc.property(anyPartitions, fc.integer({ min: 4, max: 7 }), (partitions, brokerCount) => {
     const { loads } = balance(partitions, brokersOf(brokerCount))
     expect(spreadOf(loads())).toBeLessThan(2)
     for (const name of 'abcd') expect(spreadOf(loads(({ topic }) => Number(topic === name)))).toBeLessThan(2)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
-test('in a balanced cluster that grows, only the new brokers get replicas, and all lead their share', () => {
+test('in a balanced cluster that grows, only the new brokers get replicas, and all lead their share', async () => {
   const between = (min: number, max: number) => fc.integer({ min, max })
   const shapes = fc.tuple(between(1, 15), between(3, 5), between(1, 3), between(1, 3), fc.constantFrom(1, 100))
   const property = fc.property(shapes, ([turns, oldCount, newCount, factor, topicSize]) => {
@@ -100,7 +100,7 @@ test('in a balanced cluster that grows, only the new brokers get replicas, and a
     expect(added.filter(id => id < oldCount)).toEqual([])
     expect(spreadOf(loads(({ replicas }, id) => Number(replicas[0] === id)))).toBeLessThan(2)
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
 test.each([1, 30])('large partitions are spread, with %i partitions per topic', topicSize => {

@@ -1,5 +1,5 @@
 import type { ClientUsage } from '@streambus/diagnosis'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { checkClients } from '../../src/doctor/check-clients.ts'
 import type { AdminFacts } from '../../src/doctor/facts.ts'
@@ -123,9 +123,9 @@ describe('software versions', () => {
     expect(softwareOf('x', 'dev')).toBeNull()
   })
 
-  it('are ordered as numbers, not as text', () => {
+  it('are ordered as numbers, not as text', async () => {
     const version = fc.tuple(fc.nat(9999), fc.nat(9999), fc.nat(9999))
-    fc.assert(
+    await fc.assert(
       fc.property(version, version, (a, b) => {
         const [first, second] = [parseVersion(a.join('.')), parseVersion(b.join('.'))]
         const oracle = (a[0] - b[0]) * 1e8 + (a[1] - b[1]) * 1e4 + (a[2] - b[2])

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { checkClock, clockSkewMs } from '../../src/doctor/check-clock.ts'
 import { admin, DEAD_ADMIN, doctorFacts, HEALTHY } from './facts.ts'
@@ -37,9 +37,9 @@ describe('the clock', () => {
     ])
   })
 
-  it('skew excludes the request latency and the timestamp resolution', () => {
+  it('skew excludes the request latency and the timestamp resolution', async () => {
     const ms = fc.integer({ min: 0, max: 20_000 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: -100_000, max: 100_000 }), ms, ms, (offset, outboundMs, returnMs) => {
         const sentMs = T0 + 123
         const respondedMs = sentMs + outboundMs

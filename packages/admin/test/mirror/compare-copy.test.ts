@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type ComparedLog, compareCopy } from '../../src/mirror/compare-copy.ts'
 
@@ -42,7 +42,7 @@ test('accepts any independent compaction, and finds the loss of any latest value
   const compact = (words: string[], [end, expiry]: [number, number]): string[] =>
     words.map((word, at) => (isLatest(words, at, end) && (word.length > 1 || at >= Math.min(end, expiry)) ? word : '-'))
   const log = fc.array(fc.constantFrom('a1', 'a2', 'a', 'b1', 'b', 'c1', 'c'), { maxLength: 20, size: 'max' })
-  const property = fc.asyncProperty(log, cleaning, cleaning, fc.nat(4), async (words, one, other, keysMax) => {
+  const property = fc.property(log, cleaning, cleaning, fc.nat(4), async (words, one, other, keysMax) => {
     const [source, target] = [compact(words, one), compact(words, other)]
     expect(await mismatchesOf(source, target, keysMax)).toBe('')
     for (const [offset, word] of words.entries()) {

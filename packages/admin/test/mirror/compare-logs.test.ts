@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { compareByKey, compareInOrder, type Logs } from '../../src/mirror/compare-logs.ts'
 import type { LogRecord } from '../../src/mirror/read-records.ts'
@@ -22,7 +22,7 @@ function isSubsequence(part: readonly string[], whole: readonly string[]): boole
 test('a mirror passes if it contains the source in order, and a translated offset skips nothing', async () => {
   const texts = (maxLength: number) => fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength })
   await fc.assert(
-    fc.asyncProperty(texts(5), texts(12), fc.nat(12), async (source, target, offset) => {
+    fc.property(texts(5), texts(12), fc.nat(12), async (source, target, offset) => {
       const { firstMissing, translated } = await compareInOrder(logs(source, target, [offset]))
       expect(firstMissing === null).toBe(isSubsequence(source, target))
       if (firstMissing !== null) return

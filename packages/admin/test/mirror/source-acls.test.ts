@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type AclRule, Authorizer, type Operation, RuleSet, ruleKey } from '../../src/acl/index.ts'
 import { fenceAcls, fencesOf, grantAcls, grantedAcls } from '../../src/mirror/index.ts'
@@ -42,7 +42,7 @@ function rightsOf(user: string, list: readonly AclRule[], allowsUnruled: boolean
   )
 }
 
-test("a grant and its removal change no other user's access", () => {
+test("a grant and its removal change no other user's access", async () => {
   const property = fc.property(source, ({ existing, isOpen, isHidden }) => {
     const known = isHidden ? null : isOpen
     const added = grantAcls(aclsOf(existing, known), 'User:mirror')
@@ -57,10 +57,10 @@ test("a grant and its removal change no other user's access", () => {
     expect(grantAcls(aclsOf(after, known), 'User:mirror')).toEqual([])
     expect(grantedAcls(aclsOf(after, known), 'User:mirror')).toEqual({ granted: added, others: [] })
   })
-  fc.assert(property, RUNS)
+  await fc.assert(property, RUNS)
 })
 
-test("a fence takes away only the writes to its topic, and its removal keeps the operator's ACLs", () => {
+test("a fence takes away only the writes to its topic, and its removal keeps the operator's ACLs", async () => {
   const property = fc.property(source, fc.constantFrom(...NAMES), ({ existing, isOpen, isHidden }, topic) => {
     const known = isHidden ? null : isOpen
     const added = fenceAcls(aclsOf(existing, known), 'm', topic)
@@ -79,5 +79,5 @@ test("a fence takes away only the writes to its topic, and its removal keeps the
     expect(fencesOf(aclsOf(after, known), 'other').size).toBe(0)
     expect(existing.map(ruleKey).filter(key => added.some(rule => ruleKey(rule) === key))).toEqual([])
   })
-  fc.assert(property, RUNS)
+  await fc.assert(property, RUNS)
 })

@@ -197,7 +197,7 @@ function* batchesOf(path: string, { scanned, sizeBytes }: CopiedFile): Generator
       }
       return chunk.subarray(position - chunkAt, position - chunkAt + length)
     }
-    for (let position = scanned; position + HEADER_BYTES <= sizeBytes; ) {
+    for (let position = scanned; position + HEADER_BYTES <= sizeBytes;) {
       const length = readSizeInBytes(read(position, HEADER_BYTES), 0)
       if (length < HEADER_BYTES || position + length > sizeBytes) return
       yield { path, position, bytes: read(position, length) }

@@ -52,7 +52,7 @@ async function readFile(
   const file = disk.open(path, { readOnly: true })
   try {
     let checksum = 0
-    for (let position = 0, readBytes = READ_BYTES; position < savedPartition.bytes; ) {
+    for (let position = 0, readBytes = READ_BYTES; position < savedPartition.bytes;) {
       const buffer = Buffer.allocUnsafe(Math.min(readBytes, savedPartition.bytes - position))
       const chunk = buffer.subarray(0, file.read(buffer, position))
       const wholeBytes = walkBatches(chunk, () => true)

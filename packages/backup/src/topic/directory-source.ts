@@ -41,7 +41,7 @@ export function* readBatchFile(disk: Disk, path: string): Generator<Buffer, void
   const fileBytes = disk.sizeOf(path) ?? 0
   const file = disk.open(path, { readOnly: true })
   try {
-    for (let position = 0, readBytes = READ_BYTES; position + HEADER_BYTES <= fileBytes; ) {
+    for (let position = 0, readBytes = READ_BYTES; position + HEADER_BYTES <= fileBytes;) {
       const buffer = Buffer.allocUnsafe(Math.min(readBytes, fileBytes - position))
       const wholeBytes = walkBatches(buffer.subarray(0, file.read(buffer, position)), () => true)
       if (wholeBytes > 0) yield buffer.subarray(0, wholeBytes)

@@ -157,7 +157,7 @@ export class ModelCluster implements BackupSource {
 
   /** Transaction n writes n everywhere, and in the compacted topic replaces the key of its predecessor with its own. */
   *#write(writer: number): Generator<void, never> {
-    for (let number = 0; ; ) {
+    for (let number = 0; ;) {
       const own = { writer, key: `${writer}`, value: `${number}` }
       const writes = [
         ...[...PLAIN, OFFSETS, COMPACTED].map(name => [name, own] as const),

@@ -1,11 +1,11 @@
 import { RecordBatchBuilder, readLastOffset, readRecords, walkBatches } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { slicesOf } from '../../src/topic/append-slices.ts'
 
 test('slices continue each other from any offset, and have each missing record once', async () => {
   const gaps = fc.array(fc.constantFrom(0, 0, 3, 2 ** 35), { minLength: 1 })
-  const property = fc.asyncProperty(gaps, fc.nat(), fc.nat(), async (gapSizes, resumeAt, splitAt) => {
+  const property = fc.property(gaps, fc.nat(), fc.nat(), async (gapSizes, resumeAt, splitAt) => {
     let endOffset = 0
     const offsets = gapSizes.map(gap => (endOffset += gap + 1) - 1)
     const builder = new RecordBatchBuilder().append({ key: null, value: null, timestamp: 0 })

@@ -21,7 +21,7 @@ export function diskSpace(directory: string): DiskSpace {
   return { device, totalBytes: unitBytes * blocks, availableBytes: unitBytes * bavail, inodes }
 }
 
-/** For a Node without `frsize`, such as 22.18. Only Linux has two sizes. */
+/** For a Node without `frsize`, such as 26.0. Only Linux has two sizes. */
 function fragmentBytes(directory: string, device: string, blockBytes: number): number {
   if (process.platform !== 'linux' || blockBytes <= USUAL_BLOCK_BYTES) return blockBytes
   const bytes = fragmentBytesByDevice.get(device) ?? (fragmentBytesFromStat(directory) || blockBytes)

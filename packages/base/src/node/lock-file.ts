@@ -70,7 +70,7 @@ function migrateLegacyLock(path: string): void {
 
 function openDatabase(path: string, options: { readonly timeout?: number; readonly readOnly?: boolean }): DatabaseSync {
   // Loaded lazily, because most threads that use the disk never take a lock.
-  const sqlite = withoutWarnings(() => process.getBuiltinModule('node:sqlite'))
+  const sqlite = process.getBuiltinModule('node:sqlite')
   if (sqlite === undefined) {
     throw new Error(
       `this Node.js build lacks node:sqlite, which is needed to lock ${path}: use an official build from nodejs.org`
@@ -80,17 +80,6 @@ function openDatabase(path: string, options: { readonly timeout?: number; readon
     return new sqlite.DatabaseSync(path, options)
   } catch (error) {
     throw lockFailedError(path, error)
-  }
-}
-
-/** Suppresses Node 22's warning that the module is experimental, on which users cannot act. */
-function withoutWarnings<T>(load: () => T): T {
-  const { emitWarning } = process
-  process.emitWarning = () => {}
-  try {
-    return load()
-  } finally {
-    process.emitWarning = emitWarning
   }
 }
 

@@ -101,7 +101,7 @@ export async function fromBrokers<Item extends { readonly partition: number; rea
 }
 
 function* pagesOf(positions: readonly number[], rowsAt: (index: number) => number): Generator<number[]> {
-  for (let end = 0; end < positions.length; ) {
+  for (let end = 0; end < positions.length;) {
     const start = end
     for (let rows = 0; rows < PAGE_ROWS && end < positions.length; end++) rows += rowsAt(positions[end] as number)
     yield positions.slice(start, end)

@@ -194,7 +194,7 @@ export class BrokerLifecycle {
       return commitIndex === lastIndex && !voters.some(voter => peerIdOf(voter) === memberId)
     }
     let hasLogged = false
-    for (let isRemoved = false; !isRemoved && !isDemoted(); ) {
+    for (let isRemoved = false; !isRemoved && !isDemoted();) {
       await this.#sleeper.sleep(quorum.status.leader === null ? REJOIN_INTERVAL_MS : DECOMMISSION_POLL_MS)
       if (!this.#sleeper.isStopped && quorum.status.leader === null) isRemoved = await this.#isRemovedElsewhere()
       if (this.#sleeper.isStopped || !this.#hasLeft) return

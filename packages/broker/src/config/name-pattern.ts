@@ -70,7 +70,7 @@ function expandedLength(text: string): number {
   let total = 0
   /** Size of the last atom, which a following repetition would multiply. */
   let lastAtomSize = 0
-  for (let position = 0; position < text.length; ) {
+  for (let position = 0; position < text.length;) {
     REPETITION.lastIndex = CLASS_OR_ESCAPE.lastIndex = position
     const repetition = REPETITION.exec(text)
     const length = repetition?.[0].length ?? CLASS_OR_ESCAPE.exec(text)?.[0].length ?? 1

@@ -42,7 +42,7 @@ export function readAllInto(socket: net.Socket, target: ReadInto): net.Socket {
 function copyInto(socket: net.Socket, read: ReadInto): net.Socket {
   return socket.on('data', (chunk: Buffer) => {
     // A reader that has rejected its input destroys the socket, and frees no more buffer space.
-    for (let position = 0; position < chunk.length && !socket.destroyed; ) {
+    for (let position = 0; position < chunk.length && !socket.destroyed;) {
       const target = read.buffer()
       const count = Math.min(target.length, chunk.length - position)
       target.set(chunk.subarray(position, position + count))

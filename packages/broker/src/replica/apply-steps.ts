@@ -9,7 +9,7 @@ export type ApplySteps = Generator<void | DiskWait, void, void>
 
 /** Runs the waits of `steps` in their blocking form. */
 export function* withBlockingWaits(steps: ApplySteps): Generator<void, void> {
-  for (let step = steps.next(); step.done !== true; ) {
+  for (let step = steps.next(); step.done !== true;) {
     try {
       if (typeof step.value === 'function') step.value.now()
     } catch (error) {

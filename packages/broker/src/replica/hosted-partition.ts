@@ -142,7 +142,7 @@ function saveDiscarded(replica: Replica, offset: number, host: RoleHost): void {
   const quarantineCopy = replica.discardFrom(fromOffset)
   if (quarantineCopy === null) return
   try {
-    for (let isDone = false; !isDone; ) isDone = quarantineCopy.step()
+    for (let isDone = false; !isDone;) isDone = quarantineCopy.step()
     host.onDivergedSaved?.(replica, fromOffset, quarantineCopy.path)
   } catch (error) {
     // A corrupt log is saved only up to the corruption, because no retry would get further.

@@ -8,7 +8,7 @@ import type { Log } from '@streambus/storage-log'
  */
 export function gapEnd(log: Log, offset: number): number {
   const { logEndOffset: untilOffset } = log
-  for (let fromOffset = Math.max(offset, log.logStartOffset); fromOffset < untilOffset; ) {
+  for (let fromOffset = Math.max(offset, log.logStartOffset); fromOffset < untilOffset;) {
     const read = log.read({ fromOffset, untilOffset, bytesMax: 1, minOneBatch: true, bytesAtOnce: 0 })
     if (read.buffer === null) break
     const hasRecords = readRecordCount(read.buffer, 0) > 0

@@ -43,7 +43,7 @@ function conditionOf(replica: Replica): LogCondition {
 
 function latestEpochs(log: Log): LogReport['epochs'] {
   const epochs: [number, number][] = []
-  for (let end = log.logEndOffset; end > log.logStartOffset && epochs.length < EPOCHS_MAX; ) {
+  for (let end = log.logEndOffset; end > log.logStartOffset && epochs.length < EPOCHS_MAX;) {
     const epoch = log.epochOf(end - 1)
     if (epoch < 0) break
     end = epoch === 0 ? log.logStartOffset : log.endOffsetForEpoch(epoch - 1).endOffset

@@ -42,7 +42,7 @@ export class StateClient implements StateStore {
   async load(request: Omit<ShareLoad, 'fromSlot'>): Promise<Omit<ShareLoadResponse, 'nextSlot'>> {
     const { router, load } = this.#options
     const pages: SharePage[] = []
-    for (let fromSlot = 0; ; ) {
+    for (let fromSlot = 0; ;) {
       const part = await router.one(this.#route(request.groupId), id => load(id, { ...request, fromSlot }))
       pages.push(...part.pages)
       if (part.nextSlot === null) return { ...part, pages }

@@ -78,7 +78,7 @@ export class ReadAhead {
         continue
       }
       const chunks = chunksOf(openSegment)
-      for (let index = 0; index < chunks.length && remainingBytes > 0; ) {
+      for (let index = 0; index < chunks.length && remainingBytes > 0;) {
         const missingChunks = this.#missingFrom(openSegment, chunks.slice(index), requestBytes)
         if (missingChunks.length > 0 && !this.#cache.readAhead(openSegment, missingChunks, pause)) return
         for (const end = index + Math.max(missingChunks.length, 1); index < end; index++)

@@ -141,7 +141,7 @@ export class RemoteReader implements RemoteTier {
   epochEnd(range: RemoteRange, epoch: number): EpochEnd | null {
     const { segments } = range
     let low = 0
-    for (let high = segments.length; low < high; ) {
+    for (let high = segments.length; low < high;) {
       const middle = (low + high) >>> 1
       if ((segments[middle] as RemoteSegment).lastEpoch <= epoch) low = middle + 1
       else high = middle

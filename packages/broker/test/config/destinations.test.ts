@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Destination, parseDestination } from '../../src/config/destinations.ts'
 import { SETTINGS } from '../../src/config/schema.ts'
@@ -48,12 +48,12 @@ test.each([
   expect(problem).not.toContain('hidden')
 })
 
-test('no text makes the parser throw', () => {
+test('no text makes the parser throw', async () => {
   const part = fc.oneof(
     fc.constantFrom('slack+', 'pagerduty', 'http://', '://', '#', 'whsec_', '%', '@', ':', '['),
     fc.string()
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part), parts => {
       const result = parseDestination(parts.join(''))
       if (typeof result !== 'string') expect(result.url).toMatch(/^https?:\/\//)

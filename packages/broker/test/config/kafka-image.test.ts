@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { ConfigErrors } from '../../src/config/errors.ts'
 import { NO_DYNAMIC_SETTINGS, resolveListener } from '../../src/config/listener-settings.ts'
@@ -171,9 +171,9 @@ describe('security', () => {
     expect(await problemOf(JAAS, { '/jaas': 'KafkaServer { com.example.Ldap required; };' })).toMatch(/example\.Ldap/)
   })
 
-  test('the JAAS file parser terminates on any input, and quotes none of it', () => {
+  test('the JAAS file parser terminates on any input, and quotes none of it', async () => {
     const piece = fc.constantFrom('{', '}', ';', '=', '"', 'required', 'hunter2', '/*', '*/', '//', '\n')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 30 }), pieces => {
         const parsed = parseJaasFile(pieces.join(' '))
         expect('problem' in parsed ? parsed.problem : '').not.toContain('hunter2')

@@ -1,5 +1,5 @@
 // Files that were written for Apache Kafka.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { describeBroker } from '../../src/config/describe.ts'
 import { dynamicProblem } from '../../src/config/dynamic.ts'
@@ -115,10 +115,10 @@ describe('the format of .properties files', () => {
     expect(readProperties('f', '\n\na=\\\n1\nb=2').map(({ where }) => where)).toEqual(['f line 3', 'f line 5'])
   })
 
-  test('any escaped text round-trips', () => {
+  test('any escaped text round-trips', async () => {
     const escaped = (text: string): string =>
       text.replace(/[^\w]/gs, unit => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ minLength: 1, unit: 'binary' }), fc.string({ unit: 'binary' }), (name, value) => {
         fc.pre(value === value.trimEnd())
         expect(pairs(`${escaped(name)}=${escaped(value)}`)).toEqual([[name, value]])

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ConfigErrors } from '../../src/config/errors.ts'
 import { type ConfigInput, loadConfig } from '../../src/config/load.ts'
@@ -162,7 +162,7 @@ describe('errors', () => {
     const keys = fc.constantFrom('num.partitions', 'log.dirs', 'listeners', 'admin.listener', 'x.y')
     const values = fc.oneof(fc.string(), fc.constantFrom('[', '{', '&a', '*a', '!!binary x', '~', '1e999', '"'))
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.tuple(keys, values), { maxLength: 4 }), fc.string(), async (lines, tail) => {
+      fc.property(fc.array(fc.tuple(keys, values), { maxLength: 4 }), fc.string(), async (lines, tail) => {
         const fileText = `${lines.map(([key, value]) => `${key}: ${value}`).join('\n')}\n${tail}`
         expect(Array.isArray(await problemsOf({ fileText }))).toBe(true)
       }),

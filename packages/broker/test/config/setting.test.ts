@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   boolean,
@@ -163,16 +163,16 @@ describe('other kinds', () => {
   })
 })
 
-test('a formatted value parses to the same value', () => {
+test('a formatted value parses to the same value', async () => {
   const number = long({ default: 0, doc })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: -LONG_MAX, max: LONG_MAX }), value => {
       expect(valueOf(number, number.format(value) ?? '')).toBe(value)
     })
   )
 })
 
-test('no text makes a setting throw', () => {
+test('no text makes a setting throw', async () => {
   const settings: Setting<unknown>[] = [
     int({ default: 0, doc }),
     long({ default: 0, doc }),
@@ -181,7 +181,7 @@ test('no text makes a setting throw', () => {
     listOf({ values: ['a'], default: [], doc }),
     oneOf({ values: ['a'], default: 'a', doc })
   ]
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), fc.constantFrom(...settings), (text, setting) => {
       const parsed = setting.parse(text)
       expect('problem' in parsed ? parsed.problem : 'fine').not.toBe('')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { loadConfig } from '../../src/config/load.ts'
 import type { ConfigValues } from '../../src/config/schema.ts'
@@ -189,7 +189,7 @@ describe('validation', () => {
     const defaults = await broker()
     const value = fc.oneof(fc.string(), fc.integer().map(String), fc.constantFrom('delete', 'true', 'os', '-1', '*'))
     const configs = fc.dictionary(fc.oneof(fc.constantFrom(...TOPIC_SETTING_NAMES), fc.string()), value)
-    fc.assert(
+    await fc.assert(
       fc.property(configs, record => {
         const map = own(record)
         const isValid = validateTopicConfigs(map).length === 0

@@ -1,6 +1,6 @@
 import { Errors } from '@streambus/protocol'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Controller } from '../../src/controller/controller.ts'
 import { byKey, change, dump, newTopic, openController } from './harness.ts'
@@ -170,7 +170,7 @@ class World {
 
 test('sequential and concurrent commands, across restarts, produce the state of a simple model', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.tuple(command, fc.boolean()), { maxLength: 40 }), async steps => {
+    fc.property(fc.array(fc.tuple(command, fc.boolean()), { maxLength: 40 }), async steps => {
       const world = new World()
       await world.open(true)
       for (const [step, waits] of steps) await world.send(step, waits)

@@ -219,7 +219,7 @@ describe('order', () => {
       events.push(`told of ${[...changed].join()}`)
       return new Promise(resolve => (finish = resolve))
     })
-    const settle = (): Promise<void> => new Promise(setImmediate)
+    const settle = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
     const first = controller
       .createTopics([newTopic('a')], { validateOnly: false })
       .then(() => events.push('answered a'))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { alterPartition } from '../../src/controller/alter-partition.ts'
 import type { ControllerEvent } from '../../src/controller/controller-reporter.ts'
@@ -105,8 +105,8 @@ class World {
   }
 }
 
-test('whichever brokers fail and return, the leader is in the ISR, available and has all committed records', () => {
-  fc.assert(
+test('whichever brokers fail and return, the leader is in the ISR, available and has all committed records', async () => {
+  await fc.assert(
     fc.property(nodes(1), minimum, fc.array(step, { maxLength: 60, size: 'max' }), (replicas, min, steps) => {
       const world = new World(replicas, min)
       for (const action of steps) world.take(action)

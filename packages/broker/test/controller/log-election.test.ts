@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { alterPartition } from '../../src/controller/alter-partition.ts'
 import { elect } from '../../src/controller/election.ts'
@@ -232,11 +232,11 @@ function commonLength(a: Log, b: Log): number {
 }
 
 // With min.insync.replicas=2, no history and no silent loss on one disk may cost a committed record.
-test('planted: the first replica that restarts is elected', () => {
+test('planted: the first replica that restarts is elected', async () => {
   const kind = fc.constantFrom('append', 'append', 'fetch', 'fetch', 'fetch', 'fence', 'return', 'alter', 'alter')
   const steps = fc.array(fc.tuple(kind, fc.nat()), { minLength: 20, maxLength: 80 })
   const orders = fc.shuffledSubarray([1, 2, 3, 4], { minLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 2, max: 4 }),
       steps,

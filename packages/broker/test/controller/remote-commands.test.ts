@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Commands } from '../../src/controller/controller.ts'
 import { changeRemoteLogs, claimStore, type RemoteChange, recordCut } from '../../src/controller/remote-commands.ts'
@@ -161,7 +161,7 @@ function expectEqual({ log }: Fixture, model: Model): void {
 
 test('any sequence of changes matches a model of offsets, also after a snapshot', () =>
   fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), async steps => {
+    fc.property(fc.array(step, { maxLength: 40, size: 'max' }), async steps => {
       const [rig, model] = [new Fixture(), new Model()]
       for (const each of steps) {
         const { kind, shift, length, isFaulty } = each

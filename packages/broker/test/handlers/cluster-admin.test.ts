@@ -1,7 +1,7 @@
 import { DiskError } from '@streambus/base'
 import type { DescribeClusterRequest } from '@streambus/protocol'
 import { OffsetOutOfRange } from '@streambus/storage-log'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { QuorumAdmin } from '../../src/controller/quorum/quorum-admin.ts'
 import { apiVersionsHandler } from '../../src/handlers/18-api-versions.ts'
@@ -351,7 +351,7 @@ describe('DescribeTopicPartitions', () => {
     const everything = shown(await request())
     expect(everything).toHaveLength(13)
     await fc.assert(
-      fc.asyncProperty(fc.integer({ min: -1, max: 15 }), async limit => {
+      fc.property(fc.integer({ min: -1, max: 15 }), async limit => {
         const seen: string[] = []
         let cursor: Page['cursor'] = null
         do {

@@ -1,5 +1,5 @@
 import { offsetCommitApi, offsetFetchApi } from '@streambus/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { DataPlane } from '../data-plane.ts'
 import { ConsumerClient } from './consumer-client.ts'
@@ -134,7 +134,7 @@ const steps = fc.array(
 
 test('after any sequence of operations, exactly the offsets of the current topics exist', async () => {
   await fc.assert(
-    fc.asyncProperty(steps, async sequence => {
+    fc.property(steps, async sequence => {
       ;({ plane, client } = await openGroups())
       const expected = new Map<string, string>()
       const exists = (name: string): boolean => plane.controller.image.topicByName(name) !== undefined

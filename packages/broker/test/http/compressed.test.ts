@@ -1,11 +1,11 @@
 import { gunzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { acceptsGzip, GzipCache } from '../../src/http/body.ts'
 
 test('gzip round-trips, and the same text is compressed only once', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 8 }), async pieces => {
+    fc.property(fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 8 }), async pieces => {
       const compressed = new GzipCache()
       const [first, second] = await Promise.all([compressed.getOrCompress(pieces), compressed.getOrCompress(pieces)])
       expect(second).toBe(first)

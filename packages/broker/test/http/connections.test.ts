@@ -1,7 +1,7 @@
 import { EventEmitter, once } from 'node:events'
 import net from 'node:net'
 import { ConnectionBudget } from '@streambus/base/budget'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { AdminConnections } from '../../src/http/connections.ts'
 import { heldRoute, startServer } from './running-server.ts'
@@ -42,13 +42,13 @@ describe('AdminConnections', () => {
     expect(reportedIds).toEqual([4, 5, 6])
   })
 
-  it('evicts the least recently used idle connection, or else the new one, like a reference model', () => {
+  it('evicts the least recently used idle connection, or else the new one, like a reference model', async () => {
     const at = fc.nat({ max: 5 })
     const step: fc.Arbitrary<Step> = fc.oneof(
       fc.constant({ kind: 'add' as const }),
       fc.record({ kind: fc.constantFrom('began' as const, 'ended' as const, 'closed' as const), at })
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), fc.integer({ min: 1, max: 4 }), (steps, max) => {
         const connections = new AdminConnections(max, new ConnectionBudget(100), 0)
         let model: { socket: FakeSocket; busy: number }[] = []

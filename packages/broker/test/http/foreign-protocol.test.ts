@@ -23,7 +23,7 @@ describe('detectProtocol', () => {
     expect(detectProtocol(Buffer.from('SSH-2.0-OpenSSH_9.6\r\n'))).toBe('unknown')
   })
 
-  it('never throws', () => {
-    fc.assert(fc.property(fc.uint8Array(), bytes => void detectProtocol(Buffer.from(bytes))))
+  it('never throws', async () => {
+    await fc.assert(fc.property(fc.uint8Array(), bytes => void detectProtocol(Buffer.from(bytes))))
   })
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { CHECK_STATES, type CheckReport, type CheckResult, Health, type HealthCheck } from '../../src/http/health.ts'
 import { ManualClock } from '../observability/manual-clock.ts'
@@ -118,6 +118,6 @@ describe('Health', () => {
       expect(Math.max(0, ...checks.map(({ durationMs }) => durationMs))).toBeLessThanOrEqual(2_000)
       expect(clock.timerCount).toBe(0)
     }
-    await fc.assert(fc.asyncProperty(fc.array(planned, { maxLength: 6 }), run), { numRuns: 50 })
+    await fc.assert(fc.property(fc.array(planned, { maxLength: 6 }), run), { numRuns: 50 })
   })
 })

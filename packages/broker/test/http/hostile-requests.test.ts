@@ -1,5 +1,5 @@
 import net from 'node:net'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type RunningServer, startServer, TOKEN } from './running-server.ts'
 
@@ -71,7 +71,7 @@ const bytes = fc.oneof(
 
 test('no client input crashes the server, counts as a server error or gets an invalid HTTP response', async () => {
   await fc.assert(
-    fc.asyncProperty(bytes, async sent => {
+    fc.property(bytes, async sent => {
       const received = await exchange(sent)
       expect(received).toMatch(/^($|HTTP\/1\.1 [1-5]\d\d )/)
       expect(received).not.toMatch(/^HTTP\/1\.1 500 /m)

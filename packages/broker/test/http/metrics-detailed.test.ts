@@ -1,5 +1,5 @@
 import { catalogue, createBrokerMetrics, type Definition, SeriesBudget } from '@streambus/metrics'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { TopicView } from '../../src/cluster-view/broker-view.ts'
 import type { GroupLagView } from '../../src/cluster-view/lag/lag-view.ts'
@@ -148,7 +148,7 @@ describe('numbers', () => {
 
   test('are those of /metrics wherever it has the same series, and add up to the same', async () => {
     await fc.assert(
-      fc.asyncProperty(shapes, async ({ topics, groups, limits }) => {
+      fc.property(shapes, async ({ topics, groups, limits }) => {
         const { view, ask } = rig()
         view.currentTopics = topics.map(({ name, partitions }) => many(name, partitions))
         view.groupLags = groups.map(({ id, topics: read }) => groupOf(id, read))

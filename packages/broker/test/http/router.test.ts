@@ -35,15 +35,17 @@ describe('Router', () => {
     expect(router.find('POST', '/topics/x')).toEqual({ kind: 'wrong-method', allow: ['GET', 'HEAD'] })
   })
 
-  it('decodes parameters, and never throws for what a client sends', () => {
+  it('decodes parameters, and never throws for what a client sends', async () => {
     const found = router.find('GET', '/topics/a%2Fb%20c')
     expect(found.kind === 'route' && found.params.get('name')).toBe('a/b c')
     expect(pathOf('GET', '/topics/%E0%A4%A')).toBe('unknown')
-    fc.assert(fc.property(fc.string({ unit: 'binary' }), fc.string(), (path, method) => void router.find(method, path)))
+    await fc.assert(
+      fc.property(fc.string({ unit: 'binary' }), fc.string(), (path, method) => void router.find(method, path))
+    )
   })
 
-  it('gives back any name that was encoded', () => {
-    fc.assert(
+  it('gives back any name that was encoded', async () => {
+    await fc.assert(
       fc.property(fc.string({ minLength: 1, unit: 'grapheme' }), name => {
         const found = router.find('GET', `/topics/${encodeURIComponent(name)}`)
         expect(found.kind === 'route' && found.params.get('name')).toBe(name)

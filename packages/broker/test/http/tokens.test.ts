@@ -1,6 +1,6 @@
 import { replaceWhole } from '@streambus/base'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { describeBroker } from '../../src/config/describe.ts'
 import { loadConfig } from '../../src/config/load.ts'
@@ -60,9 +60,9 @@ test.each([
   expect(tokens.accepts(`Bearer ${FILED}`)).toBe(true)
 })
 
-test('accepts exactly the configured tokens', () => {
+test('accepts exactly the configured tokens', async () => {
   const token = fc.stringMatching(/^[A-Za-z0-9._~+/-]{16,40}={0,2}$/)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(token, { maxLength: 5 }), token, (listed, other) => {
       const { tokens } = setup({ listed })
       for (const each of listed) expect(tokens.accepts(`Bearer ${each}`)).toBe(true)

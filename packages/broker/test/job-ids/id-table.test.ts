@@ -1,5 +1,5 @@
 import { KeyHash } from '@streambus/storage-log'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { IdTable } from '../../src/job-ids/id-table.ts'
 
@@ -13,7 +13,7 @@ class CollidingHash extends KeyHash {
 
 const step = fc.record({ id: fc.nat(150), offset: fc.nat(), timeMs: fc.nat(100), kind: fc.nat(40) })
 
-test.each([KeyHash, CollidingHash])('behaves like a Map through resizes and expiry (%#)', Hash => {
+test.each([KeyHash, CollidingHash])('behaves like a Map through resizes and expiry (%#)', async Hash => {
   const property = fc.property(fc.array(step, { maxLength: 300, size: 'max' }), steps => {
     const table = new IdTable(new Hash([1, 2, 3, 4]))
     const model = new Map<number, { offset: number; timeMs: number }>()
@@ -28,5 +28,5 @@ test.each([KeyHash, CollidingHash])('behaves like a Map through resizes and expi
     }
     expect(table.size).toBe(model.size)
   })
-  fc.assert(property, { numRuns: 30 })
+  await fc.assert(property, { numRuns: 30 })
 })

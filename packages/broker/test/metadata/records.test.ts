@@ -1,5 +1,5 @@
 import { SeededPrng } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Packr } from 'msgpackr/pack'
 import { expect, test } from 'vitest'
 import { type Candidate, placeReplicas } from '../../src/controller/placement.ts'
@@ -41,8 +41,8 @@ const record: fc.Arbitrary<MetadataRecord> = fc.oneof(
   fc.record({ type: fc.constant('producer-ids' as const), next: number })
 )
 
-test('all records survive the log', () => {
-  fc.assert(
+test('all records survive the log', async () => {
+  await fc.assert(
     fc.property(fc.array(record), originals => {
       const codec = new RecordCodec()
       expect(codec.decodeAll(codec.encodeAll(originals))).toEqual(originals)
@@ -110,8 +110,8 @@ test('a broker that is down gets a follower only if no other broker, or none in 
   expect(() => place([at(1)], [at(2)])).toThrow('for all replicas')
 })
 
-test('every partition gets different brokers, and leaders are spread evenly', () => {
-  fc.assert(
+test('every partition gets different brokers, and leaders are spread evenly', async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(fc.nat(), { minLength: 1, maxLength: 6 }),
       fc.nat(20),

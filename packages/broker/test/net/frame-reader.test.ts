@@ -1,6 +1,6 @@
 import { BufferPool } from '@streambus/base'
 import { MemoryBudget } from '@streambus/base/budget'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { FrameReader } from '../../src/net/frame-reader.ts'
 
@@ -50,8 +50,8 @@ function feed(reader: FrameReader, stream: Buffer, sizes: readonly number[], aft
 const bodies = fc.array(fc.uint8Array({ minLength: 1, maxLength: 12_000 }), { minLength: 1, maxLength: 12 })
 const sizes = fc.array(fc.integer({ min: 1, max: 6_000 }), { minLength: 1, maxLength: 8 })
 
-test('any split of the stream yields the same frames and releases all buffers', () => {
-  fc.assert(
+test('any split of the stream yields the same frames and releases all buffers', async () => {
+  await fc.assert(
     fc.property(bodies, sizes, (sent, cuts) => {
       const { reader, frames, pool, budget } = setup()
       feed(reader, framed(sent), cuts)
@@ -61,9 +61,9 @@ test('any split of the stream yields the same frames and releases all buffers', 
   )
 })
 
-test('frames that are buffered during a pause follow in order, and none is lost', () => {
-  fc.assert(
-    fc.property(bodies, sizes, fc.infiniteStream(fc.boolean()), (sent, cuts, verdicts) => {
+test('frames that are buffered during a pause follow in order, and none is lost', async () => {
+  await fc.assert(
+    fc.property(bodies, sizes, fc.iterator(fc.boolean(), { minLength: Infinity }), (sent, cuts, verdicts) => {
       let isHeld = false
       const { reader, frames } = setup({
         wanted: () => {

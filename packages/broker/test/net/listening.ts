@@ -97,7 +97,7 @@ export async function connect(port: number, socket = net.connect({ port, host: '
   cleanups.push(() => void socket.destroy())
   const frames: Buffer[] = []
   const framer = new Framer(1 << 28)
-  socket.on('data', chunk => frames.push(...framer.push(chunk)))
+  socket.on('data', (chunk: Buffer) => frames.push(...framer.push(chunk)))
   const received = async (count: number) => {
     while (frames.length < count) await once(socket, 'data')
     return frames

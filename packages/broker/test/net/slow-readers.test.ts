@@ -51,7 +51,7 @@ test('a streamed response is read at the pace of its client, and arrives complet
   socket.pause()
   socket.write(Buffer.concat([frame('before'), frame('large'), frame('behind')]))
   await until(() => source.read > 0)
-  for (let before = -1; before < source.read; ) {
+  for (let before = -1; before < source.read;) {
     before = source.read
     for (let turn = 0; turn < 100; turn++) await new Promise(setImmediate)
   }

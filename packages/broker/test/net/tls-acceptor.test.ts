@@ -3,7 +3,7 @@ import net from 'node:net'
 import tls from 'node:tls'
 import { makeCertificate } from '@streambus/base/certificates'
 import { nodeClock } from '@streambus/base/node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ExecuteRequest } from '../../src/net/pipeline/exchange.ts'
 import { TlsAcceptor, type TlsAcceptorOptions } from '../../src/net/tls-acceptor.ts'
@@ -87,7 +87,7 @@ test('data that is decrypted while reading is paused is processed later', async 
   const { port, dial } = await secured(holdBack)
   const sizes = fc.array(fc.tuple(fc.boolean(), fc.integer({ min: 0, max: 60_000 })), { minLength: 1, maxLength: 30 })
   await fc.assert(
-    fc.asyncProperty(sizes, async requests => {
+    fc.property(sizes, async requests => {
       const { socket, received } = await connect(port, dial())
       const bodies = requests.map(([isHeld, size], i) =>
         Buffer.concat([Buffer.from([Number(isHeld), i]), Buffer.alloc(size, i)])

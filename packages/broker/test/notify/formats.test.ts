@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import { CAUSES } from '@streambus/diagnosis'
 import { detail } from '@streambus/diagnosis/history'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Webhook } from 'standardwebhooks'
 import { expect, test, vi } from 'vitest'
 import { runbookOf } from '../../src/notify/runbook-names.ts'
@@ -113,7 +113,7 @@ test('names of any length and content stay text, and within the limits of each r
     fc.constantFrom(1, 3_000)
   )
   await fc.assert(
-    fc.asyncProperty(names, fc.constantFrom(1, 9), async ([parts, repeats], count) => {
+    fc.property(names, fc.constantFrom(1, 9), async ([parts, repeats], count) => {
       const name = parts.join('').repeat(repeats)
       const rig = Object.assign(new Rig(), { consoleUrl: longestConsoleUrl })
       rig.restart(Object.values(URLS))

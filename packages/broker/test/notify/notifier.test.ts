@@ -1,6 +1,6 @@
 // When messages are sent, and how failures of a destination are handled.
 import { CLUSTER } from '@streambus/diagnosis/history'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { incident, Rig, URLS } from './rig.ts'
 
@@ -235,7 +235,7 @@ describe('a destination', () => {
     })
     const all = [down, incident('disk-slow broker 1'), ...groups(0, 5)]
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 12 }), async steps => {
+      fc.property(fc.array(step, { maxLength: 12 }), async steps => {
         const urls = [URLS.pagerduty, URLS.webhook]
         const rig = new Rig(urls)
         for (const { indexes, isCritical, seconds, status, restarts } of steps) {

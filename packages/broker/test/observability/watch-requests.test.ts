@@ -1,7 +1,7 @@
 import { createBrokerMetrics } from '@streambus/metrics'
 import { apiByKey, Errors } from '@streambus/protocol'
 import { ManualClock, SeededPrng } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { TrackedRequest } from '../../src/net/pipeline/request-reporter.ts'
 import { RequestLines } from '../../src/observability/logs/clients.ts'
@@ -269,9 +269,9 @@ test('a sample of all requests is traced, including those without a response', (
   expect(traces).toHaveLength(5)
 })
 
-test('phases follow each other and add up to the whole', () => {
+test('phases follow each other and add up to the whole', async () => {
   const ms = fc.integer({ min: 0, max: 100 })
-  fc.assert(
+  await fc.assert(
     fc.property(ms, ms, ms, ms, ms, ms, (...[queue, local, parked, rest, behind, send]) => {
       const handledMs = queue + local
       const readyMs = handledMs + parked + rest

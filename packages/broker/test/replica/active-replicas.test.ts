@@ -1,5 +1,5 @@
 import { ManualClock } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ActiveReplicas } from '../../src/replica/active-replicas.ts'
 
@@ -9,7 +9,7 @@ const step = fc.record({
   list: fc.nat(1)
 })
 
-test('a worklist has the open replicas that changed since it settled them, and all of them every five minutes', () => {
+test('a worklist has the open replicas that changed since it settled them, and all of them every five minutes', async () => {
   const property = fc.property(fc.array(step, { maxLength: 60 }), steps => {
     const clock = new ManualClock()
     const replicas = [0, 1, 2, 3].map(id => ({ id }))
@@ -32,7 +32,7 @@ test('a worklist has the open replicas that changed since it settled them, and a
       }
     }
   })
-  fc.assert(property, { seed: 1, numRuns: 300 })
+  await fc.assert(property, { seed: 1, numRuns: 300 })
 })
 
 test('a frequent check sweeps many replicas over several runs, and omits those that are closed meanwhile', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CommitQueue } from '../../src/replica/commit-queue.ts'
 
@@ -21,8 +21,8 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
   { maxLength: 300 }
 )
 
-test('each waiter is notified once: when the high watermark passes it, or when it times out first', () => {
-  fc.assert(
+test('each waiter is notified once: when the high watermark passes it, or when it times out first', async () => {
+  await fc.assert(
     fc.property(steps, script => {
       const queue = new CommitQueue()
       const notified: string[] = []

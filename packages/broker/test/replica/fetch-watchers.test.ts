@@ -1,10 +1,10 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { DelayedFetches, FetchWatchers } from '../../src/replica/fetch-watchers.ts'
 
-test('FetchWatchers behaves as a Set, also when a watcher removes itself while it is woken', () => {
+test('FetchWatchers behaves as a Set, also when a watcher removes itself while it is woken', async () => {
   const step = fc.tuple(fc.constantFrom('add', 'delete', 'wake'), fc.nat(3))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), steps => {
       const watchers = new FetchWatchers()
       const model = new Set<number>()
@@ -32,8 +32,8 @@ test('FetchWatchers behaves as a Set, also when a watcher removes itself while i
   )
 })
 
-test('DelayedFetches completes each remaining fetch once, also when a completion removes another fetch', () => {
-  fc.assert(
+test('DelayedFetches completes each remaining fetch once, also when a completion removes another fetch', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(7), { maxLength: 12 }), removals => {
       const fetches = new DelayedFetches()
       const waiting = new Set([0, 1, 2, 3, 4, 5, 6, 7])

@@ -59,7 +59,7 @@ async function produce(plane: DataPlane, values: readonly string[], index = 0): 
 
 /** Advances the clock in steps, between which the background fsyncs complete. The last 100 ms have small steps. */
 async function advance(clock: DataPlane['clock'], ms: number): Promise<void> {
-  for (let leftMs = ms; leftMs > 0; ) {
+  for (let leftMs = ms; leftMs > 0;) {
     const stepMs = leftMs > 100 ? Math.min(5_000, leftMs - 100) : Math.min(5, leftMs)
     leftMs -= stepMs
     clock.advance(stepMs)

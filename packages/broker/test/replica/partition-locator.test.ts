@@ -1,6 +1,6 @@
 import { LogDirectory } from '@streambus/storage-log'
 import { MemoryDisk } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { TopicImage } from '../../src/metadata/image.ts'
 import { writeTopicId } from '../../src/replica/partition-files.ts'
@@ -94,7 +94,7 @@ test('an older topic of the same name is quarantined, not served', () => {
   expect(strays).toEqual([`/a/t-0.${OLDER}-stray`, `/b/t-0.${OLDER}-stray`])
 })
 
-test('a partition that has a copy is never located elsewhere or recreated empty', () => {
+test('a partition that has a copy is never located elsewhere or recreated empty', async () => {
   const place = fc.constantFrom<string[]>('a', 'b', 'c')
   const picture = fc.record({
     present: fc.uniqueArray(place, { minLength: 1 }),
@@ -102,7 +102,7 @@ test('a partition that has a copy is never located elsewhere or recreated empty'
     named: fc.option(fc.constantFrom<string[]>('a', 'b', 'c', ''), { nil: undefined }),
     lost: fc.uniqueArray(place)
   })
-  fc.assert(
+  await fc.assert(
     fc.property(picture, ({ present, copies, named, lost }) => {
       const held = copies.filter(name => present.includes(name))
       const { find } = setUp(Object.fromEntries(held.map(name => [name, ID])), { present, lost })

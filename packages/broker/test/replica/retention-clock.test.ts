@@ -1,5 +1,5 @@
 import { ManualClock } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type ClockCheckpoint, RetentionClock } from '../../src/replica/retention-clock.ts'
 
@@ -195,12 +195,12 @@ describe('across restarts', () => {
     expect(third.retention.nowMs()).toBe(first.clock.wallMs() + 170 * MINUTE_MS)
   })
 
-  test('an age in running time is never too high, and stays close with any number of restarts', () => {
+  test('an age in running time is never too high, and stays close with any number of restarts', async () => {
     const run = fc.record({
       minutes: fc.integer({ min: 2, max: 90 }),
       downMs: fc.constantFrom(0, 5_000, HOUR_MS, 30 * DAY_MS)
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(run, { minLength: 1, maxLength: 400, size: 'max' }), runs => {
         let [current, runningMs] = [setup(), 0]
         const events = runs.map(({ minutes, downMs }) => {
@@ -222,12 +222,12 @@ describe('across restarts', () => {
   })
 })
 
-test('the retention time is never ahead of the wall clock or of a lasting jump, and eventually catches up', () => {
+test('the retention time is never ahead of the wall clock or of a lasting jump, and eventually catches up', async () => {
   const step = fc.record({
     jumpMs: fc.constantFrom(0, 0, 0, -DAY_MS, DAY_MS, 9 * MINUTE_MS, -9 * MINUTE_MS, 11 * MINUTE_MS),
     passMs: fc.integer({ min: 1, max: 40 }).map(minutes => minutes * MINUTE_MS)
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), steps => {
       const { clock, retention } = setup()
       const seen: { atMs: number; offsetMs: number }[] = []

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CLEANUP_PAUSE } from '../../src/config/cleanup-pause.ts'
 import { INITIAL_BALANCE } from '../../src/metadata/balance-state.ts'
@@ -26,9 +26,9 @@ function backupOf(placement: readonly (readonly number[])[], ...others: Metadata
   ])
 }
 
-test('every partition keeps as many replicas as fit, on brokers of the new cluster', () => {
+test('every partition keeps as many replicas as fit, on brokers of the new cluster', async () => {
   const placements = fc.array(fc.shuffledSubarray(BROKERS, { minLength: 1 }), { minLength: 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(placements, fc.integer({ min: 1, max: 7 }), (placement, count) => {
       const brokerIds = Array.from({ length: count }, (_, at) => at + 1)
       const plan = planRestore({ records: backupOf(placement), brokerIds, seed: 'a' })

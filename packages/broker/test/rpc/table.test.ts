@@ -2,7 +2,7 @@
 // Add the frames of a new entry (a failing test prints them), and never change one.
 import { readFileSync } from 'node:fs'
 import { ManualClock } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import { describe, expect, test } from 'vitest'
@@ -128,9 +128,9 @@ test('a malformed request is rejected before its handler runs, and the error nam
   expect(served).toEqual([])
 })
 
-test('decoding any value as any request succeeds or throws ShapeMismatch', () => {
+test('decoding any value as any request succeeds or throws ShapeMismatch', async () => {
   const values = fc.array(fc.anything({ withMap: true, withSet: true }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...Object.values(RPCS)), values, ({ request }, value) => {
       try {
         expect(request.convert(value, 'decode')).toBeInstanceOf(Array)

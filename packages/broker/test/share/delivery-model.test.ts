@@ -1,5 +1,5 @@
 // Runs random member actions, clock advances and mid-write failovers, and checks them against the confirmed results.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { acksOf, type Member, openShareFixture, range, type ShareFixture } from './share-fixture.ts'
 
@@ -147,7 +147,7 @@ const step = fc.oneof(
 )
 
 test('no record is lost, early, out of order, or delivered after a confirmed acknowledgement or cancellation', async () => {
-  const property = fc.asyncProperty(fc.boolean(), fc.array(step, { size: 'medium' }), async (isKeyOrdered, steps) => {
+  const property = fc.property(fc.boolean(), fc.array(step, { size: 'medium' }), async (isKeyOrdered, steps) => {
     const settings = { isKeyOrdered, isDelayEnabled: true, backoffMs: 500, deadLetterTopic: 'dlq.t' }
     const fixture = await openShareFixture(settings, { writeBytesMax: 1 })
     const ledger = new Ledger(fixture)

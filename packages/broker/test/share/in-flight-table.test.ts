@@ -1,5 +1,5 @@
 // The in-flight table, its pages and the heap, against simple models.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   decodePage,
@@ -44,9 +44,9 @@ const recordAt = (offset: number): InFlightRecord => ({
   mayBeHeld: false
 })
 
-test('a page keeps every field', () => {
+test('a page keeps every field', async () => {
   const page = fc.uniqueArray(record, { minLength: 1, maxLength: PAGE_RECORDS_MAX, selector: ({ offset }) => offset })
-  fc.assert(
+  await fc.assert(
     fc.property(page, records => {
       records.sort((a, b) => a.offset - b.offset)
       expect(decodePage(encodePage(records, ENCODING))).toEqual(records)
@@ -81,8 +81,8 @@ test.each([6000, 131_072, 1_000_000])('error texts keep a page within %i bytes, 
     expect(`${each.error?.message} ${each.error?.stack}`).toMatch(/^€{1,341} €{0,1365}$/)
 })
 
-test('arbitrary bytes are a page or a RangeError', () => {
-  fc.assert(
+test('arbitrary bytes are a page or a RangeError', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(1, 2), fc.uint8Array(), (format, bytes) => {
       try {
         expect(decodePage(Uint8Array.of(format, ...bytes)).length).toBeGreaterThan(0)
@@ -102,14 +102,14 @@ function recordsOf(table: InFlightTable): InFlightRecord[] {
 
 type StepField = 'append' | 'keepEvery' | 'from' | 'count' | 'update' | 'writeBytes'
 
-test('after any write, the stored pages list each record once, and after the last one exactly the table', () => {
+test('after any write, the stored pages list each record once, and after the last one exactly the table', async () => {
   const step: fc.Arbitrary<Partial<Record<StepField, number>>> = fc.oneof(
     fc.record({ append: fc.integer({ min: 1, max: 200 }) }),
     fc.record({ keepEvery: fc.integer({ min: 2, max: 80 }), from: fc.nat(600), count: fc.nat(300) }),
     fc.record({ update: fc.nat() }),
     fc.record({ writeBytes: fc.constantFrom(1, 300, 100_000) })
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { size: 'medium' }), steps => {
       const table = new InFlightTable(() => ENCODING)
       const model = new Map<number, InFlightRecord>()
@@ -159,8 +159,8 @@ test('a few waiting records among many finished ones take few pages and slots', 
   expect(slots.size).toBeLessThan(40)
 })
 
-test('the heap returns offsets by priority', () => {
-  fc.assert(
+test('the heap returns offsets by priority', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.nat(1000)), fc.nat(20), (priorities, below) => {
       const heap = new OffsetHeap()
       for (const [offset, priority] of priorities.entries()) heap.push(priority, offset)
@@ -171,7 +171,7 @@ test('the heap returns offsets by priority', () => {
   )
 })
 
-test('the heap skips removed offsets, which can be pushed again', () => {
+test('the heap skips removed offsets, which can be pushed again', async () => {
   const steps = fc.array(
     fc.tuple(fc.constantFrom('push', 'push', 'push', 'remove', 'move', 'move', 'pop'), fc.nat(50)),
     {
@@ -202,5 +202,5 @@ test('the heap skips removed offsets, which can be pushed again', () => {
       ])
     }
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

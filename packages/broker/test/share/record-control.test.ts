@@ -1,5 +1,5 @@
 // Inspection, cancellation, retry and due times, error texts and suspects, through the share handlers.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { ErrorText } from '../../src/coordinator/group/share-state/error-text.ts'
 import {
@@ -173,7 +173,7 @@ describe('move', () => {
 
   test('after any moves, each record is delivered once, at its last time', async () => {
     const moves = fc.array(fc.tuple(fc.nat(7), fc.nat(3)), { maxLength: 30, size: 'max' })
-    const property = fc.asyncProperty(moves, async steps => {
+    const property = fc.property(moves, async steps => {
       const { fixture, a } = await openWith(plain(8))
       const seconds = range(0, 8).map(() => 0)
       for (const [offset, second] of steps) {
@@ -306,7 +306,7 @@ describe('suspects', () => {
   /** Runs members that crash on offset 0, with a failover after each crash. Returns the number of crashes. */
   async function drain(fixture: ShareFixture, maxRecords: number, { isolatesSuspects = true, isolates = true } = {}) {
     let member = await failOver(fixture)
-    for (let crashes = 0; ; ) {
+    for (let crashes = 0; ;) {
       const response = await member.send({ maxRecords, isolatesSuspects })
       const offsets = acquiredIn(response).map(({ offset }) => offset)
       if (offsets.length === 0) return fixture.settle().then(() => crashes)

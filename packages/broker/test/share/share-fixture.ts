@@ -88,8 +88,7 @@ class Coordinator {
 export type Settings = Partial<ShareGroupSettings>
 /** A record to append. A string is shorthand for its value. */
 export type NewRecord =
-  | string
-  | { readonly key?: string | null; readonly delay?: number | string; readonly dueInMs?: number }
+  string | { readonly key?: string | null; readonly delay?: number | string; readonly dueInMs?: number }
 
 const DEFAULTS = { partitionCount: 1, writeBytesMax: 100_000, sessionsMax: 100 }
 

@@ -90,7 +90,7 @@ test('one acquisition decompresses a bounded number of batches', async () => {
   const fixture = await openShareFixture({ isDelayEnabled: true })
   for (const _ of range(0, 24)) await fixture.add([{ delay: 1000 }, 'x'.repeat(1_000_000)], { codec: 'lz4' })
   const a = await fixture.member('a')
-  for (let count = 0; count < 24; ) count += (await a.fetch({ maxWaitMs: 100 })).length
+  for (let count = 0; count < 24;) count += (await a.fetch({ maxWaitMs: 100 })).length
   await fixture.advance(1000)
   expect((await a.fetch()).length).toSatisfy(count => count > 0 && count < 24)
 })

@@ -38,7 +38,7 @@ describe('acquisition', () => {
     const { fixture, a } = await openWith(plain(1000), { locksMax: 100 })
     expect(await a.fetch({ maxRecords: 1 })).toEqual([0])
     const done = []
-    for (let offsets = await a.fetch(); offsets.length > 0; ) {
+    for (let offsets = await a.fetch(); offsets.length > 0;) {
       expect(offsets.length).toBeLessThanOrEqual(99)
       done.push(...offsets)
       offsets = await a.fetch({ acks: acksOf('accept', offsets) })

@@ -198,7 +198,7 @@ async function awaitLeaders(
     incomplete
   }: { readonly name: string; readonly topicId: string; readonly incomplete: readonly number[] }
 ): Promise<boolean> {
-  for (const deadlineMs = clock.monotonicMs() + options.timeout; clock.monotonicMs() < deadlineMs; ) {
+  for (const deadlineMs = clock.monotonicMs() + options.timeout; clock.monotonicMs() < deadlineMs;) {
     const topic = await liveTopic(cluster, name)
     const hasLeaders = topic?.partitions.every(each => each.leaderId >= 0 || incomplete.includes(each.partitionIndex))
     if (topic?.topicId === topicId && hasLeaders === true) return true

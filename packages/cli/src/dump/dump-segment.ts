@@ -137,7 +137,7 @@ export class SegmentDump {
 
   #isZeroToEnd(file: DiskFile, from: number, fileBytes: number): boolean {
     const chunk = Buffer.allocUnsafe(ZERO_CHECK_BYTES)
-    for (let at = from; at < fileBytes; ) {
+    for (let at = from; at < fileBytes;) {
       const count = file.read(chunk, at)
       if (count === 0) break
       if (!isZero(chunk.subarray(0, count))) return false

@@ -161,7 +161,7 @@ test('records the changes through the admin port, but not a repeated registratio
 test('pages through all events, and selects by time', async () => {
   const { events } = (await send('/api/v1/history?kind=change')) as { events: { id: string; time: string }[] }
   const paged: unknown[] = []
-  for (let cursor: unknown = ''; typeof cursor === 'string'; ) {
+  for (let cursor: unknown = ''; typeof cursor === 'string';) {
     const page = await send(`/api/v1/history?kind=change&limit=2${cursor && `&after=${cursor}`}`)
     paged.push(...(page['events'] as unknown[]))
     cursor = page['next_after']

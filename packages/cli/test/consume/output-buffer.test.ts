@@ -1,6 +1,7 @@
 import { PassThrough } from 'node:stream'
 import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { readBuffered } from '../../../../tools/read-buffered.ts'
 import { OutputBuffer } from '../../src/output/records.ts'
 import { Sink } from '../../src/sink.ts'
 
@@ -9,8 +10,8 @@ const piece = fc.oneof(
   fc.integer({ min: 100_000, max: 600_000 }).map(length => new Uint8Array(length).fill(length % 251))
 )
 
-it('writes all bytes in order, for any sizes and flushes', () => {
-  fc.assert(
+it('writes all bytes in order, for any sizes and flushes', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(piece, fc.boolean()), { maxLength: 20 }), pieces => {
       const stream = new PassThrough({ highWaterMark: 1 << 30 })
       const output = new OutputBuffer(new Sink(stream))
@@ -24,7 +25,7 @@ it('writes all bytes in order, for any sizes and flushes', () => {
       output.bytes(null)
       output.flush()
       const expected = Buffer.concat(pieces.flatMap(([bytes]) => [bytes, Uint8Array.of(10)]))
-      expect(expected.equals((stream.read() as Buffer | null) ?? Buffer.alloc(0))).toBe(true)
+      expect(expected.equals(readBuffered(stream))).toBe(true)
     }),
     { numRuns: 50 }
   )

@@ -3,6 +3,7 @@ import { PassThrough } from 'node:stream'
 import { stripVTControlCharacters } from 'node:util'
 import type { CheckResult } from '@streambus/admin/doctor'
 import { expect, test } from 'vitest'
+import { readBuffered } from '../../../../tools/read-buffered.ts'
 import { printReport } from '../../src/commands/doctor.ts'
 import { Sink } from '../../src/sink.ts'
 
@@ -10,7 +11,7 @@ test('prints a quoted command in a remedy unchanged', () => {
   const wayOut = `check its consumers: streambus group describe 'a"b\\c d'`
   const stream = new PassThrough()
   printReport(new Sink(stream), [{ check: 'groups', state: 'warning', found: 'stopped', wayOut }])
-  expect(String(stream.read())).toContain(`. Check its consumers: streambus group describe 'a"b\\c d'\n`)
+  expect(String(readBuffered(stream))).toContain(`. Check its consumers: streambus group describe 'a"b\\c d'\n`)
 })
 
 const FINDINGS: readonly CheckResult[] = [
@@ -24,7 +25,9 @@ const FINDINGS: readonly CheckResult[] = [
 function linesOf(findings: readonly CheckResult[], { isTTY = false, showsAll = false }): string[] {
   const stream = Object.assign(new PassThrough(), { isTTY })
   printReport(new Sink(stream), findings, showsAll)
-  return stripVTControlCharacters(String(stream.read())).trimEnd().split('\n')
+  return stripVTControlCharacters(String(readBuffered(stream)))
+    .trimEnd()
+    .split('\n')
 }
 
 test('a terminal shows the incidents, the other problems and the skipped checks, and counts the passed ones', () => {

@@ -1,5 +1,5 @@
 import { readAssignment } from '@streambus/client'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { assignmentText, partitionCount } from '../../src/commands/group-describe.ts'
 import { assignmentOf } from './group-rig.ts'
@@ -15,9 +15,9 @@ describe('an assignment', () => {
     expect(readAssignment(Buffer.alloc(0))).toEqual([])
   })
 
-  it('round-trips for any topics', () => {
+  it('round-trips for any topics', async () => {
     const topics = fc.dictionary(fc.string({ minLength: 1 }), fc.uniqueArray(fc.nat(1000)))
-    fc.assert(
+    await fc.assert(
       fc.property(topics, expected => {
         const found = readAssignment(assignmentOf(expected)) ?? []
         expect(Object.fromEntries(found.map(({ topic, partitions }) => [topic, partitions]))).toEqual(
@@ -27,8 +27,8 @@ describe('an assignment', () => {
     )
   })
 
-  it('of another protocol never throws', () => {
-    fc.assert(fc.property(fc.uint8Array(), bytes => void readAssignment(Buffer.from(bytes))))
+  it('of another protocol never throws', async () => {
+    await fc.assert(fc.property(fc.uint8Array(), bytes => void readAssignment(Buffer.from(bytes))))
     expect(readAssignment(Buffer.from([0xff, 0xff, 0, 0]))).toBeNull()
     expect(readAssignment(Buffer.from([0, 0, 0x7f, 0xff, 0xff, 0xff]))).toBeNull()
   })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { formatOffset, parseOffsets } from '../../src/options/offsets-file.ts'
 
@@ -48,19 +48,19 @@ describe('a file of offsets', () => {
     expect(() => parseOffsets(text, PLACE)).toThrow(`--from-file f.csv, ${message}`)
   })
 
-  it('is read as it was written', () => {
+  it('is read as it was written', async () => {
     const topic = fc.stringMatching(/^[a-zA-Z0-9._-]{1,20}$/)
     const row = fc.record({ topic, partition: fc.nat(), offset: fc.maxSafeNat() })
     const rows = fc.uniqueArray(row, { selector: each => `${each.topic}-${each.partition}` })
-    fc.assert(
+    await fc.assert(
       fc.property(rows, offsets => {
         expect(parseOffsets(offsets.map(formatOffset).join('\n'), PLACE).offsets).toEqual(offsets)
       })
     )
   })
 
-  it('throws only UsageError', () => {
-    fc.assert(
+  it('throws only UsageError', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom('a', '1', ',', '"', '\n', ' ') }), text => {
         try {
           parseOffsets(text, PLACE)

@@ -1,6 +1,7 @@
 import { PassThrough } from 'node:stream'
 import { ManualClock } from '@streambus/testkit'
 import { expect, it } from 'vitest'
+import { readBuffered } from '../../../../tools/read-buffered.ts'
 import { Progress } from '../../src/output/progress.ts'
 import { Sink } from '../../src/sink.ts'
 
@@ -30,7 +31,7 @@ it('prints the totals and the rate twice a second until stopped', () => {
   fire()
   Object.assign(amount, { records: 1500, bytes: 75_000 })
   fire()
-  expect(String(stream.read())).toBe(
+  expect(String(readBuffered(stream))).toBe(
     '1,000 records, 50.0 kB, 2,000 records/s, 100 kB/s\n1,500 records, 75.0 kB, 1,000 records/s, 50.0 kB/s\n'
   )
   expect(progress.summary()).toBe('1,500 records, 75.0 kB in 1.00 s (1,500 records/s, 75.0 kB/s)')
@@ -44,5 +45,5 @@ it('prints the fraction of a known total, and does not count resumed bytes in th
   const progress = new Progress({ clock, sink: new Sink(stream), isShown: true, amount, startBytes: 50_000 })
   clock.advance(500)
   progress.stop()
-  expect(String(stream.read())).toBe('75.0 kB of 300 kB (25%), 50.0 kB/s\n')
+  expect(String(readBuffered(stream))).toBe('75.0 kB of 300 kB (25%), 50.0 kB/s\n')
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { renderTable } from '../../src/output/table.ts'
 
@@ -18,14 +18,14 @@ it('aligns columns and leaves no spaces at the ends of lines', () => {
   expect(lines).toEqual(['NAME            N', 'a               5', 'longer\\x07  12345'])
 })
 
-it('truncates the longest names in the middle until the table fits, down to a minimum width', () => {
+it('truncates the longest names in the middle until the table fits, down to a minimum width', async () => {
   const row = fc.record({ name: fc.string({ maxLength: 300 }), topic: fc.string({ maxLength: 40 }), lag: fc.nat() })
   const columns = [
     { title: 'NAME', value: (each: { name: string }) => each.name, canTruncate: true },
     { title: 'TOPIC', value: (each: { topic: string }) => each.topic, canTruncate: true },
     { title: 'LAG', value: (each: { lag: number }) => each.lag, align: 'right' }
   ] as const
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(row, { minLength: 1, maxLength: 5 }), fc.integer({ min: 30, max: 200 }), (rows, width) => {
       const whole = renderTable(columns, rows)
       const cut = renderTable(columns, rows, width)

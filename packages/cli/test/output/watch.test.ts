@@ -2,6 +2,7 @@ import { PassThrough, Readable } from 'node:stream'
 import { ManualClock } from '@streambus/testkit'
 import { WireError } from '@streambus/wire-client'
 import { describe, expect, it } from 'vitest'
+import { readBuffered } from '../../../../tools/read-buffered.ts'
 import type { Io } from '../../src/io.ts'
 import { requireTerminal, watch } from '../../src/output/watch.ts'
 import { Sink } from '../../src/sink.ts'
@@ -51,7 +52,7 @@ async function watched(
   })
   await ended.finally(() => expect(undone).toBe(1))
   expect([clock.timerCount, stream.listenerCount('resize')]).toEqual([0, 0])
-  const text = (stream.read() as Buffer | null)?.toString() ?? ''
+  const text = String(readBuffered(stream))
   return text.split('\u001b[J').slice(0, -1)
 }
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { parseJsonRecord } from '../../src/produce/json-record.ts'
 import { type InputFormat, lineRecords } from '../../src/produce/line-records.ts'
@@ -171,7 +171,7 @@ describe('CSV', () => {
     expect(read(text)).toEqual(records)
   })
 
-  it('is read as it was written, unless its separator is reported as ambiguous', () => {
+  it('is read as it was written, unless its separator is reported as ambiguous', async () => {
     const column = fc.string({ unit: fc.constantFrom(...'ab ,;\t"\n'.split('')), maxLength: 4 })
     const rows = fc.array(
       fc.tuple(
@@ -191,7 +191,7 @@ describe('CSV', () => {
         expect((error as Error).message).toContain('choose one with -K')
       }
     })
-    fc.assert(property, { numRuns: 1000 })
+    await fc.assert(property, { numRuns: 1000 })
   })
 
   it.each([
@@ -249,8 +249,8 @@ describe('JSON', () => {
     expect(parseJsonRecord(`{"value":"a",${time}}`).timestamp).toBe(timestamp)
   })
 
-  it('finds a repeated field whatever the strings contain', () => {
-    fc.assert(
+  it('finds a repeated field whatever the strings contain', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom('"', '\\', '{', '}', ':', '"value":') }), value => {
         const line = JSON.stringify({ key: value, headers: [{ name: value, value }], value })
         expect(parseJsonRecord(line).value?.toString()).toBe(value)

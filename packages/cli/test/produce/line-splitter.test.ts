@@ -23,16 +23,16 @@ function expected(chunks: readonly Uint8Array[]): string[] {
 const byte = fc.oneof({ weight: 1, arbitrary: fc.constant(10) }, { weight: 3, arbitrary: fc.nat(255) })
 const chunk = fc.array(byte, { maxLength: 12 }).map(bytes => Uint8Array.from(bytes))
 
-it('splits only at newlines, for any bytes and chunk sizes', () => {
-  fc.assert(
+it('splits only at newlines, for any bytes and chunk sizes', async () => {
+  await fc.assert(
     fc.property(fc.array(chunk, { maxLength: 12 }), chunks => {
       expect(split(chunks)).toEqual(expected(chunks))
     })
   )
 })
 
-it('joining the lines with newlines restores the input', () => {
-  fc.assert(
+it('joining the lines with newlines restores the input', async () => {
+  await fc.assert(
     fc.property(fc.array(chunk), chunks => {
       const file = Buffer.concat([...chunks, Uint8Array.of(10)])
       expect(

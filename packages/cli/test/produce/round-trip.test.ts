@@ -4,8 +4,9 @@ import { PassThrough } from 'node:stream'
 import { BatchWriter, walkRecords } from '@streambus/client'
 import { type BatchRecord, RecordBatchBuilder, readRecords } from '@streambus/protocol/records'
 import { ManualClock } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { readBuffered } from '../../../../tools/read-buffered.ts'
 import { jsonPrinter, OutputBuffer } from '../../src/output/records.ts'
 import { lineRecords } from '../../src/produce/line-records.ts'
 import { TextLines } from '../../src/produce/text-lines.ts'
@@ -34,15 +35,15 @@ function print(batch: Buffer, partition: number): Buffer {
     return true
   })
   output.flush()
-  return stream.read() as Buffer
+  return readBuffered(stream)
 }
 
 function plain(records: readonly BatchRecord[]): unknown[] {
   return records.map(({ key, value, headers, timestamp }) => ({ key, value, headers, timestamp }))
 }
 
-it('keys, values, headers, nulls, times and partitions go through JSON unchanged', () => {
-  fc.assert(
+it('keys, values, headers, nulls, times and partitions go through JSON unchanged', async () => {
+  await fc.assert(
     fc.property(
       fc.array(record, { minLength: 1, maxLength: 20 }),
       fc.nat({ max: 100 }),

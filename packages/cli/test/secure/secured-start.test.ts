@@ -5,6 +5,7 @@ import { loadConfig, NO_DYNAMIC_SETTINGS, resolveListener } from '@streambus/bro
 import { BACKUP_MANIFEST_FILE, UNFINISHED_RESTORE_FILE } from '@streambus/storage-log'
 import { startBroker, tempDir } from '@streambus/testkit'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { readBuffered } from '../../../../tools/read-buffered.ts'
 import type { Io } from '../../src/io.ts'
 import { securedStart } from '../../src/secure/secured-start.ts'
 import { Sink } from '../../src/sink.ts'
@@ -19,7 +20,7 @@ async function secured(flags: Record<string, string>, configFile?: string) {
   const io = { env: {}, clock: nodeClock, stderr: new Sink(stderr, undefined) } as unknown as Io
   const given = { flags: { 'log.dirs': directory.path, ...flags }, ...(configFile !== undefined && { configFile }) }
   const { flags: all = {} } = await securedStart(given, io)
-  return { flags: all, config: await loadConfig({ flags: all }), said: String(stderr.read() ?? '') }
+  return { flags: all, config: await loadConfig({ flags: all }), said: String(readBuffered(stderr)) }
 }
 
 test('a broker that joins a secured cluster starts, whatever its listeners are called', async () => {

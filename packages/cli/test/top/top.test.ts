@@ -2,7 +2,7 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { parseExposition, quantile, rate, type ScrapeInterval } from '@streambus/admin/monitoring'
 import { finding } from '@streambus/diagnosis'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import type { ClientReading } from '../../src/top/cluster.ts'
 import { readingOf, type TopSnapshot } from '../../src/top/reading.ts'
@@ -38,8 +38,8 @@ describe('the text format', () => {
     ])
   })
 
-  test('is read back for any label', () => {
-    fc.assert(
+  test('is read back for any label', async () => {
+    await fc.assert(
       fc.property(fc.string(), value => {
         const escaped = value.replace(/\\/g, '\\\\').replace(/"/g, '\\"').replace(/\n/g, '\\n')
         expect(parseExposition(`m{l="${escaped}"} 1`).get('m')?.[0]?.labels['l']).toBe(value)
@@ -66,9 +66,9 @@ describe('rates', () => {
     expect(quantile(between(histogram('h', [1]), histogram('h', [1])), 'h', 0.5)).toBeNull()
   })
 
-  test('a quantile is never outside the bucket of its rank', () => {
+  test('a quantile is never outside the bucket of its rank', async () => {
     const counts = fc.array(fc.nat(20), { minLength: 4, maxLength: 4 }).filter(list => list.some(count => count > 0))
-    fc.assert(
+    await fc.assert(
       fc.property(counts, fc.double({ min: 0.01, max: 1, noNaN: true }), (list, share) => {
         const found = quantile(between('', histogram('h', list)), 'h', share) ?? Number.NaN
         const total = list.reduce((sum, count) => sum + count)

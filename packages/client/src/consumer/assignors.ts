@@ -113,7 +113,7 @@ function sticky(members: readonly Subscriber[], counts: PartitionCounts): Assign
     if (assignee !== undefined) move(item, assignee)
   }
   // Every move improves the balance, so the loop terminates.
-  for (let hasMoved = true; hasMoved; ) {
+  for (let hasMoved = true; hasMoved;) {
     hasMoved = false
     for (const item of partitions) {
       const from = assignees.get(item)

@@ -82,7 +82,7 @@ export async function fetchPartition(cluster: ClusterClient, read: PartitionRead
  */
 export async function readPartition(cluster: ClusterClient, read: PartitionRead): Promise<BatchRecord[]> {
   const records: BatchRecord[] = []
-  for (let { offset } = read; ; ) {
+  for (let { offset } = read; ;) {
     const { response, nextOffset, isAtEnd } = await fetchNext(cluster, { ...read, offset })
     for (const batch of committedBatches(response)) {
       if (isControl(batch, 0)) continue

@@ -164,7 +164,7 @@ export class JobLists {
     const endMs = clock.monotonicMs() + SEARCH_MS
     const allSpans = await this.#allSpans()
     if (partition !== null && partition >= allSpans.length) return null
-    for (let spans = partition === null ? allSpans : [spanOf({ partition, offset })]; spans.length > 0; ) {
+    for (let spans = partition === null ? allSpans : [spanOf({ partition, offset })]; spans.length > 0;) {
       if (clock.monotonicMs() >= endMs) {
         const problem = `job ${jobId ?? offset} is not among the newest finished jobs of ${topic}, and the search timed out`
         throw new QueueError('SEARCH_INCOMPLETE', `${problem}; refer to the job by its partition and offset`)

@@ -52,15 +52,7 @@ export interface UnfinishedJob<Data = unknown> extends Omit<Job<Data>, 'attempt'
  * offset reset has passed it. `expired`, `deleted`: its record was removed first. `unknown`: it has no recorded fate.
  */
 export type JobOutcome =
-  | 'completed'
-  | 'dead'
-  | 'retried'
-  | 'discarded'
-  | 'cancelled'
-  | 'skipped'
-  | 'expired'
-  | 'deleted'
-  | 'unknown'
+  'completed' | 'dead' | 'retried' | 'discarded' | 'cancelled' | 'skipped' | 'expired' | 'deleted' | 'unknown'
 
 export type ListableState = JobState | 'completed' | 'dead' | 'retried' | 'discarded' | 'cancelled'
 

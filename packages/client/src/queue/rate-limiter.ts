@@ -67,7 +67,7 @@ export class RateLimiter {
   async #requestAll(): Promise<void> {
     const { cluster, onRetry } = this.#options
     this.#isRequesting = true
-    for (let failures = 0; this.#waiters.size > 0; ) {
+    for (let failures = 0; this.#waiters.size > 0;) {
       let waitMs: number
       try {
         waitMs = await this.#request()

@@ -1,5 +1,5 @@
 import type { TopicPartitions } from '@streambus/protocol/consumer-protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ASSIGNOR_NAMES, assign, type Subscriber } from '../../src/consumer/assignors.ts'
 
@@ -52,11 +52,11 @@ describe('cooperative-sticky', () => {
   })
 })
 
-it('every subscribed partition is assigned to one subscriber by the second rebalance', () => {
+it('every subscribed partition is assigned to one subscriber by the second rebalance', async () => {
   const topics = fc.subarray(['x', 'y', 'z'], { minLength: 1 })
   const owned = fc.array(fc.record({ topic: fc.constantFrom('x', 'y', 'gone'), partitions: fc.array(fc.nat(7)) }))
   const one = fc.tuple(topics, owned, fc.nat(3))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(one, { minLength: 1, maxLength: 6 }), fc.array(fc.nat(8), { minLength: 3 }), (all, sizes) => {
       const counts = new Map(['x', 'y', 'z'].map((topic, index) => [topic, sizes[index] ?? 0]))
       const members = all.map((each, index) => member(`m${index}`, ...each))

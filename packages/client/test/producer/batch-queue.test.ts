@@ -13,9 +13,9 @@ function brokerTakes(log: number[], batch: number): boolean {
   return true
 }
 
-it('gets every batch into the log once and in order, whatever is lost on the way', () => {
+it('gets every batch into the log once and in order, whatever is lost on the way', async () => {
   const events = fc.array(fc.constantFrom(...EVENTS), { maxLength: 200 })
-  fc.assert(
+  await fc.assert(
     fc.property(events, fc.integer({ min: 1, max: 5 }), (script, inFlightMax) => {
       const queue = new BatchQueue<number>(inFlightMax)
       const log: number[] = []

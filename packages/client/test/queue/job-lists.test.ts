@@ -100,7 +100,7 @@ test('concurrent retries add a dead job once, and the list of dead jobs can beco
   await Promise.all(range(6).map(n => queue.add(n, { id: `job-${n}` })))
   await run(queue)
   const other = openQueue(broker.clients.queue, queue.name).queue
-  expect((await Promise.all([queue.retry('job-1'), other.retry('job-1')])).toSorted()).toEqual([0, 1])
+  expect((await Promise.all([queue.retry('job-1'), other.retry('job-1')])).toSorted((a, b) => a - b)).toEqual([0, 1])
   expect(await queue.findJob('0:1')).toMatchObject({ state: 'retried', retriedAs: { partition: 0, offset: 6 } })
   expect(await queue.discard(['job-0', 'job-1', 'job-2', 'job-9'])).toBe(2)
   expect(await queue.findJob('job-2')).toMatchObject({ state: 'discarded', error: { message: expect.any(String) } })

@@ -1,10 +1,10 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type FetchSource, grantFetches } from '../../src/share/fetch-grants.ts'
 
 const IDLE: FetchSource = { canFetch: true, isBusy: false, hasOutcomes: false, fetchedMs: 0, reservedRecords: 0 }
 
-test('grants and reservations never exceed the capacity', () => {
+test('grants and reservations never exceed the capacity', async () => {
   const source = fc.record({
     canFetch: fc.boolean(),
     isBusy: fc.boolean(),
@@ -12,7 +12,7 @@ test('grants and reservations never exceed the capacity', () => {
     fetchedMs: fc.nat(300),
     reservedRecords: fc.nat(3)
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(source, { maxLength: 6 }), fc.integer({ min: -2, max: 20 }), (sources, unheld) => {
       const grants = [...grantFetches(sources, unheld, 300)]
       const free = sources.reduce((left, { reservedRecords }) => left - reservedRecords, unheld)

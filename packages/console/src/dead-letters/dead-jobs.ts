@@ -49,7 +49,7 @@ async function find(options: DeadJobsOptions, topic: string, reference: string):
       if (isMatch && record.timestamp >= latest.timestamp) latest = { job, timestamp: record.timestamp }
       return true
     }
-    for (let fromOffset = Math.max(start, untilOffset - SEARCHED_OFFSETS_MAX); fromOffset < untilOffset; ) {
+    for (let fromOffset = Math.max(start, untilOffset - SEARCHED_OFFSETS_MAX); fromOffset < untilOffset;) {
       const visit = { fromOffset, untilOffset, find: '', kind: 'committed', onRecord } as const
       fromOffset = await visitNext(store, { topic, partition }, visit)
       await yieldIfDue()
@@ -79,7 +79,7 @@ async function withSuccessors(
     else if (isById && id === reference && origin === undefined) laterOffset = record.offset
     return true
   }
-  for (let fromOffset = Math.max(start, offset + 1); fromOffset < untilOffset; ) {
+  for (let fromOffset = Math.max(start, offset + 1); fromOffset < untilOffset;) {
     const visit = { fromOffset, untilOffset, find: isById ? reference : ORIGIN_HEADER, kind: 'all', onRecord } as const
     fromOffset = await visitNext(store, job, visit)
     await yieldIfDue()

@@ -121,7 +121,7 @@ class DeadLetterRun {
   /** Runs the redrive, and yields between reads so that the caller can report progress. */
   async *steps(): AsyncGenerator<void, void> {
     for (const [partition, first, end] of this.#plan.ranges) {
-      for (let offset = first; offset < end; ) {
+      for (let offset = first; offset < end;) {
         const { letters, nextOffset } = await this.#read([partition, offset, end])
         for (const [key, sourceLetters] of Map.groupBy(
           letters,

@@ -76,7 +76,7 @@ export class RedrivenJobs {
   async *#read(fromOffset: number, untilOffset: number): AsyncGenerator<void, void> {
     // Read uncommitted, because with read_committed an open transaction would hide all later jobs.
     const visit = { untilOffset, find: ORIGIN_HEADER, kind: 'all', onRecord: this.#trackRecord.bind(this) } as const
-    for (let next = fromOffset; next < untilOffset; ) {
+    for (let next = fromOffset; next < untilOffset;) {
       next = await visitNext(this.#store, this.#source, { ...visit, fromOffset: next })
       yield
     }

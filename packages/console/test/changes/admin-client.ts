@@ -4,6 +4,7 @@ import { PassThrough, Readable } from 'node:stream'
 import type { AdminChange, Preview } from '@streambus/admin/changes'
 import { nodeClock } from '@streambus/base/node'
 import { runCli, Sink } from '@streambus/cli'
+import { readBuffered } from '../../../../tools/read-buffered.ts'
 
 export const AUTHORIZER = { 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer' }
 
@@ -63,6 +64,6 @@ export async function cli(broker: { bootstrap: string; adminUrl: string }, args:
   const [stdout, stderr] = [new PassThrough({ highWaterMark: 1 << 30 }), new PassThrough({ highWaterMark: 1 << 30 })]
   const streams = { stdin: Readable.from([Buffer.from(stdin)]), stdout: new Sink(stdout), stderr: new Sink(stderr) }
   const exitCode = await runCli(args, { ...streams, env, clock: nodeClock, onInterrupt: () => () => {} })
-  if (exitCode !== 0) throw new Error(`streambus ${args.join(' ')}: ${stderr.read()}`)
-  return String(stdout.read() ?? '')
+  if (exitCode !== 0) throw new Error(`streambus ${args.join(' ')}: ${String(readBuffered(stderr))}`)
+  return String(readBuffered(stdout))
 }

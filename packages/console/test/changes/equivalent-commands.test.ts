@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import type { AdminChange } from '@streambus/admin/changes'
 import { multilinePosixWord } from '@streambus/base/format'
 import { startBroker, type TestBroker } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { changeCommand } from '../../browser/change-command.ts'
 import { AdminClient, AUTHORIZER, cli, parseInShell } from './admin-client.ts'
@@ -115,9 +115,11 @@ test('a preview changes nothing, and the printed command has the same effect as 
   }
 })
 
-test.skipIf(spawnSync('bash', ['-c', ':']).status !== 0)('bash reads any quoted text as one word', () => {
+test.skipIf(spawnSync('bash', ['-c', ':']).status !== 0)('bash reads any quoted text as one word', async () => {
   const character = fc.oneof(fc.string({ unit: 'binary-ascii', maxLength: 1 }), fc.constantFrom('ü', '😀', "'", '\\'))
-  const words = fc.sample(fc.string({ unit: character }), 500).map(word => word.replaceAll('\0', ''))
+  const words = (await fc.sample(fc.string({ unit: character }), { numRuns: 500 })).map(word =>
+    word.replaceAll('\0', '')
+  )
   expect(parseInShell(`streambus ${words.map(multilinePosixWord).join(' ')}`, 'bash')[0]?.args).toEqual(words)
 })
 

@@ -1,6 +1,6 @@
 // Redrives that take several steps, fail midway or overlap. The CLI's tests cover the rest on a real broker.
 import { deadLetterHeaders, RecordBatchBuilder } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   countOf,
@@ -52,7 +52,7 @@ async function redrive(store: DeadLetterStore): Promise<DeadLetterReport> {
 
 test('every job is sent once, whichever write of an earlier run failed, and whether or not it arrived', () => {
   const letters = fc.array(fc.tuple(fc.nat(JOB_COUNT - 1), fc.boolean()), { maxLength: 20 })
-  const property = fc.asyncProperty(letters, fc.nat(5), fc.boolean(), async (selected, failingAt, hasArrived) => {
+  const property = fc.property(letters, fc.nat(5), fc.boolean(), async (selected, failingAt, hasArrived) => {
     const { store, resent } = fixture(selected)
     let appends = 0
     const append: DeadLetterStore['append'] = async request => {

@@ -1,5 +1,5 @@
 // Tests how keys, values and headers are decoded for display.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Packr } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
 import { expect, test } from 'vitest'
@@ -67,13 +67,13 @@ test('null is null', () => {
   expect(decodeField(null, 10, READERS)).toBeNull()
 })
 
-test('decodes any bytes, and truncates long text at a character boundary', () => {
-  fc.assert(
+test('decodes any bytes, and truncates long text at a character boundary', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), bytes => {
       expect(decode(bytes)).toMatchObject({ bytes: bytes.length })
     })
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom('a', 'ü', '€', '😀'), maxLength: 40 }), text => {
       const field = decode(text, 10)
       expect(field?.kind).toBe('text')

@@ -1,5 +1,5 @@
 // A scan finds every match once, wherever a response ends and the next one continues. The model is a plain filter.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type RecordQuery, readQuery } from '../../src/records/query.ts'
 import type { ScanResult } from '../../src/records/record-json.ts'
@@ -33,12 +33,6 @@ async function all(source: ReturnType<typeof memoryLogs>, query: Record<string, 
   throw new Error('it does not end')
 }
 
-async function collect<T>(lines: AsyncIterable<T>): Promise<T[]> {
-  const collected: T[] = []
-  for await (const line of lines) collected.push(line)
-  return collected
-}
-
 function expected(data: readonly (readonly TestRecord[])[], isWanted: (record: TestRecord) => boolean): string[] {
   return data.flatMap((records, index) =>
     records.flatMap((each, offset) => (isWanted(each) ? [`${index}@${offset}`] : []))
@@ -50,7 +44,7 @@ describe('every match, once', () => {
     const limit = fc.integer({ min: 1, max: 9 })
     const batchSize = fc.integer({ min: 1, max: 7 })
     await fc.assert(
-      fc.asyncProperty(partitions, batchSize, limit, fc.constantFrom('', 'ab'), async (data, size, count, find) => {
+      fc.property(partitions, batchSize, limit, fc.constantFrom('', 'ab'), async (data, size, count, find) => {
         const found = await all(memoryLogs(data, size), { from, find, limit: String(count) })
         const wanted = expected(data, ({ key, value }) => value.includes(find) || key?.includes(find) === true)
         expect(found.toSorted()).toEqual(wanted.toSorted())
@@ -62,7 +56,7 @@ describe('every match, once', () => {
 test('the newest are those with the latest times, over all partitions', async () => {
   const ascending = partitions.map(data => data.map(records => records.toSorted((a, b) => a.timeMs - b.timeMs)))
   await fc.assert(
-    fc.asyncProperty(ascending, fc.integer({ min: 1, max: 9 }), async (data, limit) => {
+    fc.property(ascending, fc.integer({ min: 1, max: 9 }), async (data, limit) => {
       const selected = readQuery(new URLSearchParams({ topic: 'orders', limit: String(limit) })) as RecordQuery
       const times: number[] = []
       for await (const { records } of scan(selected, memoryLogs(data, 3), host, each => each.timestamp)) {
@@ -93,7 +87,7 @@ test('selects by time, offset and search field', async () => {
 test.each(['newest', 'oldest', 'time:20', 'offset:3'])('from %s, outages lose and repeat no record', async from => {
   const outages = fc.array(fc.boolean(), { maxLength: 30 })
   await fc.assert(
-    fc.asyncProperty(partitions, outages, fc.integer({ min: 1, max: 9 }), async (data, script, count) => {
+    fc.property(partitions, outages, fc.integer({ min: 1, max: 9 }), async (data, script, count) => {
       const query = { from, limit: String(count) }
       const left = [...script]
       const found = await all(
@@ -109,7 +103,7 @@ test.each(['newest', 'oldest'])('from %s, an unavailable partition is named and 
   const data = [0, 1, 2].map(() => [{ timeMs: 1, key: null, value: 'a' }])
   const store = withOutages(memoryLogs(data, 1), partition => partition === 1)
   const query = readQuery(new URLSearchParams({ topic: 'orders', from })) as RecordQuery
-  const lines = await collect(scan(query, store, host, (_, partition) => partition))
+  const lines = await Array.fromAsync(scan(query, store, host, (_, partition) => partition))
   expect(lines.flatMap(line => line.records).toSorted((a, b) => a - b)).toEqual([0, 2])
   expect(lines.at(-1)).toMatchObject({ isAll: false, unavailable: [{ partition: 1, reason: 'it has no leader' }] })
 })
@@ -123,7 +117,7 @@ test('a batch that cannot be decoded is named and skipped', async () => {
     return result
   }
   const query = readQuery(new URLSearchParams({ topic: 'orders', from: 'oldest' })) as RecordQuery
-  const lines = await collect(scan(query, { ...store, read }, host, each => each.offset))
+  const lines = await Array.fromAsync(scan(query, { ...store, read }, host, each => each.offset))
   expect(lines.flatMap(line => line.records)).toEqual([0, 2])
   expect(lines.flatMap(line => line.undecodable)).toEqual([
     { partition: 0, reason: expect.stringContaining('offsets 1 to 1 cannot be decoded') }

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CAUSES, type Cause } from '../../src/findings/causes.ts'
 import { incidentKeyOf } from '../../src/findings/finding.ts'
@@ -199,10 +199,10 @@ test('lost records and the rejected fetches of their consumer are one incident, 
   expect(rounds().run(20, [rejected, lost, observed('consumer-stuck group g', shared)])).toHaveLength(1)
 })
 
-test('after any history, exactly the lasting observations are reported, each once', () => {
+test('after any history, exactly the lasting observations are reported, each once', async () => {
   const one = fc.tuple(fc.constantFrom(...CAUSES), fc.constantFrom('broker 1', 'broker 2', 'group g', 'client c'))
   const round = fc.array(one.map(parts => observed(parts.join(' '), shared)))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(round, { maxLength: 4 }), round, (history, lasting) => {
       const { run, failOver, latest } = rounds()
       for (const observations of history) run(25, observations)

@@ -31,7 +31,7 @@ export async function takeDirectory(
     const socket = record === null ? 'refused' : await connect(record.lease)
     silentMs = socket === 'silent' ? silentMs + HANDSHAKE_TIMEOUT_MS : 0
     if (record !== null && typeof socket !== 'string') {
-      if (!replaces(application, record)) return socket.end(), holder
+      if (!replaces(application, record)) return (socket.end(), holder)
       await requireNewPortsFree(request, config, record)
       send(socket, { kind: 'hand-over' })
       socket.end()

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import { nodeClock } from '@streambus/base/node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Leases } from '../../src/broker/leases.ts'
 import { connect, HEARTBEAT_MS, holdLease, type Lease, SILENCE_MS_MAX, send } from '../../src/lease.ts'
@@ -118,7 +118,7 @@ test('other bytes get no lease, and do not end one', async () => {
   const getsNoResponse = async (bytes: Uint8Array): Promise<void> => {
     expect(await net.connect(address.port, '127.0.0.1').end(bytes).toArray()).toEqual([])
   }
-  await fc.assert(fc.asyncProperty(fc.uint8Array({ maxLength: 40, size: 'max' }), getsNoResponse), { numRuns: 50 })
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 40, size: 'max' }), getsNoResponse), { numRuns: 50 })
   await getsNoResponse(Buffer.from(`${address.applicationSecret}0`))
   expect(leases.unused.aborted).toBe(false)
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { negotiate } from '../../src/exposition/write.ts'
 
@@ -37,8 +37,8 @@ describe('negotiate', () => {
     expect(negotiate(accept)).toBe(format)
   })
 
-  it('handles a header of any length', () => {
-    fc.assert(fc.property(fc.string(), accept => ['text', 'openmetrics'].includes(negotiate(accept))))
+  it('handles a header of any length', async () => {
+    await fc.assert(fc.property(fc.string(), accept => ['text', 'openmetrics'].includes(negotiate(accept))))
     expect(negotiate('text/plain,'.repeat(100_000))).toBe('text')
   })
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { createBrokerMetrics } from '../../src/broker-metrics.ts'
 import { escapeLabel } from '../../src/exposition/labels.ts'
@@ -20,8 +20,8 @@ function decodeControls(shown: string): string {
   return shown.replace(/\\x([0-9a-f]{2})/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
 }
 
-test('escaped label values have no control characters and stay distinct', () => {
-  fc.assert(
+test('escaped label values have no control characters and stay distinct', async () => {
+  await fc.assert(
     fc.property(value, original => {
       const escaped = escapeLabel(original)
       expect(CONTROL.test(escaped)).toBe(false)

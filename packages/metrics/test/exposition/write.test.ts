@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Sample, Snapshot } from 'prom-client/lib/registry.js'
 import Registry from 'prom-client/lib/registry.js'
 import { describe, expect, it } from 'vitest'
@@ -86,7 +86,7 @@ const numbers = fc.array(
 describe('a scrape', () => {
   it('in text is what prom-client prints of the same samples', async () => {
     await fc.assert(
-      fc.asyncProperty(texts, numbers, async (labels, values) => {
+      fc.property(texts, numbers, async (labels, values) => {
         const metrics = createBrokerMetrics()
         metrics.serveUnused(() => true)
         fill(metrics, labels, values)
@@ -101,7 +101,7 @@ describe('a scrape', () => {
 
   it('in OpenMetrics keeps its rules and has the same series with the same numbers as in text', async () => {
     await fc.assert(
-      fc.asyncProperty(texts, numbers, async (labels, values) => {
+      fc.property(texts, numbers, async (labels, values) => {
         const metrics = createBrokerMetrics()
         fill(metrics, labels, values)
         const [text, openmetrics] = await Promise.all([metrics.render(), metrics.render('openmetrics')])
@@ -119,7 +119,7 @@ describe('a scrape', () => {
 
   it('reads back label values as they were, whatever clients choose', async () => {
     await fc.assert(
-      fc.asyncProperty(texts, async labels => {
+      fc.property(texts, async labels => {
         const metrics = createBrokerMetrics()
         for (const label of labels) metrics.cells.topicMessagesIn.child(label).add(1)
         const family = parseOpenMetrics(await metrics.render('openmetrics')).get('streambus_topic_messages_in')
@@ -196,7 +196,7 @@ describe('exemplars', () => {
 
   it('lie in their bucket whatever the values are', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.double({ min: 0, max: 20 })), async values => {
+      fc.property(fc.array(fc.double({ min: 0, max: 20 })), async values => {
         const metrics = createBrokerMetrics()
         const cell = metrics.cells.requestDuration.child('Produce')
         for (const value of values) {

@@ -35,7 +35,7 @@ export function firstZstdFrame(bytes: Buffer): ZstdFrame {
   const descriptor = bytes[4] as number
   let position = frameHeaderBytes(descriptor)
   let expectedBytes = 0
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     if (position + BLOCK_HEADER_BYTES > bytes.length) return truncated
     const header = bytes.readUIntLE(position, BLOCK_HEADER_BYTES)
     const type = (header >>> 1) & 3

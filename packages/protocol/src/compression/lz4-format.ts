@@ -37,7 +37,7 @@ export function lz4ProblemForJava(bytes: Buffer): string | null {
   if (isLinked) {
     return 'the blocks of the LZ4 frame are linked, which Java clients cannot read; compress with independent blocks'
   }
-  for (let position = endOfFrame(bytes, 0).end; position >= 0 && position + FRAME_BYTES_MIN <= bytes.length; ) {
+  for (let position = endOfFrame(bytes, 0).end; position >= 0 && position + FRAME_BYTES_MIN <= bytes.length;) {
     const { end, isEmpty } = endOfFrame(bytes, position)
     if (!isEmpty) return 'Java clients read the first of several LZ4 frames only; write all records into one'
     position = end

@@ -160,7 +160,7 @@ class FrameReader {
   /** An upper bound on the decompressed size of the frame's blocks, which it neither consumes nor validates. */
   #boundOfBlocks(header: FrameHeader): number {
     let totalBytes = 0
-    for (let position = this.#position; position + 4 <= this.#bytes.length; ) {
+    for (let position = this.#position; position + 4 <= this.#bytes.length;) {
       const lengthField = this.#bytes.readUInt32LE(position)
       if (lengthField === 0) break
       const length = lengthField % STORED_BIT

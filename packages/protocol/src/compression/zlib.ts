@@ -81,7 +81,7 @@ export function zstdCompress(bytes: Buffer): Buffer {
 
 /**
  * Splits zstd data into its frames, and throws CorruptCompressedData unless all are complete. Node stops after the
- * first frame and ignores what follows, and Node 22 does not notice a truncated one.
+ * first frame and ignores what follows.
  */
 export function* zstdFrames(bytes: Buffer, framesMax = ZSTD_FRAMES_MAX): Generator<Buffer, void> {
   for (let position = 0, count = 0; count === 0 || position < bytes.length; count++) {

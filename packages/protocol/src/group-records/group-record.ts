@@ -47,11 +47,7 @@ export type FateRecord =
   | Record<'fate-ledger', SharePartitionKey, tables.FateLedgerValue>
   | Record<'fate-range', SharePartitionKey & { readonly slot: number }, tables.FateRangeValue>
 export type ShareRecord =
-  | ShareGroupRecord
-  | ShareMemberRecord
-  | ShareAssignmentRecord
-  | ShareProgressRecord
-  | SharePageRecord
+  ShareGroupRecord | ShareMemberRecord | ShareAssignmentRecord | ShareProgressRecord | SharePageRecord
 
 /** One record of `__consumer_offsets`. */
 export type GroupRecord =

@@ -52,7 +52,7 @@ function withLength(bytes: Buffer): Buffer[] {
 /** Throws DecodeError or RangeError unless all records belong to section `id`. */
 export function decodeSection(id: SectionId, bytes: Buffer): QueueRecord[] {
   const records: QueueRecord[] = []
-  for (const reader = new WireReader(bytes); reader.remaining > 0; ) {
+  for (const reader = new WireReader(bytes); reader.remaining > 0;) {
     const record = decodeGroupRecord(reader.bytes(), reader.bytes())
     if (!isQueueRecord(record) || sectionIdOf(record).partition !== id.partition)
       throw new RangeError('the state of the queue has a record that this release does not expect there')

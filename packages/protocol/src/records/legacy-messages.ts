@@ -105,7 +105,7 @@ function unwrap(wrapper: Message): Message[] {
   const compressed = magic === 0 && codec === 'lz4' ? withLz4HeaderChecksum(value) : value
   const bytes = decompressOrReject(codec, compressed, WRAPPER_BYTES_MAX)
   const messages: Message[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = entryEnd(bytes, at)
     if (end < 0) throw corrupt('an inner message is incomplete')
     const message = readMessage(bytes.subarray(at, end))

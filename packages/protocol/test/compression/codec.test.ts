@@ -32,8 +32,8 @@ test('codec none returns its input', () => {
 })
 
 describe.each(CODECS)('%s', codec => {
-  test('round-trips any input', () => {
-    fc.assert(
+  test('round-trips any input', async () => {
+    await fc.assert(
       fc.property(anyInput, input => {
         expect(decompress(codec, compress(codec, input), LIMIT).equals(input)).toBe(true)
       })
@@ -80,9 +80,9 @@ describe.each(CODECS)('%s', codec => {
     }
   })
 
-  test('garbage is corrupt, alone and behind a stream', () => {
+  test('garbage is corrupt, alone and behind a stream', async () => {
     const compressed = compress(codec, largeInput(3000))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 200 }), garbage => {
         expect(() => decompress(codec, Buffer.concat([compressed, garbage]), LIMIT)).toThrow(CorruptCompressedData)
       })
@@ -91,10 +91,10 @@ describe.each(CODECS)('%s', codec => {
     expect(() => decompress(codec, Buffer.concat([compressed, Buffer.alloc(9)]), LIMIT)).toThrow(CorruptCompressedData)
   })
 
-  test('corrupt input yields a result within the limit, or a typed error', () => {
+  test('corrupt input yields a result within the limit, or a typed error', async () => {
     const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { minLength: 1, maxLength: 4 })
     const compressed = compress(codec, largeInput(4000))
-    fc.assert(
+    await fc.assert(
       fc.property(flips, bytes => {
         const corrupted = Buffer.from(compressed)
         // Mostly the front, where the lengths are.

@@ -48,8 +48,8 @@ test('a large raw snappy block, as librdkafka writes it, is complete', () => {
   expect(() => decompress('snappy', block.subarray(0, -9), SIZE)).toThrow(CorruptCompressedData)
 })
 
-test('the expected size is exact for gzip, and at most a block too high for zstd', () => {
-  fc.assert(
+test('the expected size is exact for gzip, and at most a block too high for zstd', async () => {
+  await fc.assert(
     fc.property(anyInput, input => {
       expect(expectedGzipBytes(compress('gzip', input))).toBe(input.length)
       const excess = expectedZstdBytes(compress('zstd', input)) - input.length

@@ -18,8 +18,8 @@ describe('the native package and our own block codec', () => {
     ['own → own', script, script]
   ]
 
-  test.each(pairs)('read each other: %s', (_name, writer, reader) => {
-    fc.assert(
+  test.each(pairs)('read each other: %s', async (_name, writer, reader) => {
+    await fc.assert(
       fc.property(anyInput, input => {
         expect(lz4Decompress(lz4Compress(input, writer), LIMIT, reader).equals(input)).toBe(true)
       })
@@ -33,10 +33,10 @@ describe('the native package and our own block codec', () => {
     expect(lz4Compress(large, script).length / lz4Compress(large, native).length).toBeLessThan(1.15)
   })
 
-  test('agree on corrupt frames', () => {
+  test('agree on corrupt frames', async () => {
     const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { minLength: 1, maxLength: 3 })
     const compressed = lz4Compress(largeInput(1500), native)
-    fc.assert(
+    await fc.assert(
       fc.property(flips, bytes => {
         const corrupted = Buffer.from(compressed)
         for (const { at, value } of bytes) corrupted[7 + (at % (corrupted.length - 7))] = value

@@ -23,8 +23,8 @@ describe('the native package and the JavaScript fallback', () => {
     ['script → script', script, script]
   ]
 
-  test.each(pairs)('read each other: %s', (_name, writer, reader) => {
-    fc.assert(
+  test.each(pairs)('read each other: %s', async (_name, writer, reader) => {
+    await fc.assert(
       fc.property(anyInput, input => {
         expect(snappyDecompress(snappyCompress(input, writer), LIMIT, reader).equals(input)).toBe(true)
         expect(snappyDecompress(writer.compress(input), LIMIT, reader).equals(input)).toBe(true)
@@ -34,10 +34,10 @@ describe('the native package and the JavaScript fallback', () => {
     expect(snappyDecompress(writer.compress(large), LIMIT, reader).equals(large)).toBe(true)
   })
 
-  test('agree on corrupt blocks', () => {
+  test('agree on corrupt blocks', async () => {
     const flips = fc.array(fc.record({ at: fc.nat(), value: fc.nat(255) }), { minLength: 1, maxLength: 3 })
     const compressed = native.compress(largeInput(1500))
-    fc.assert(
+    await fc.assert(
       fc.property(flips, bytes => {
         const corrupted = Buffer.from(compressed)
         for (const { at, value } of bytes) corrupted[at % corrupted.length] = value

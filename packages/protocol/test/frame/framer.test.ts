@@ -20,8 +20,8 @@ const anyBody = fc
   .oneof({ weight: 5, arbitrary: fc.integer({ min: 1, max: 40 }) }, fc.integer({ min: 900, max: 30_000 }))
   .chain(length => fc.nat(255).map(fill => Buffer.alloc(length, fill)))
 
-test('any split of the stream gives the same frames', () => {
-  fc.assert(
+test('any split of the stream gives the same frames', async () => {
+  await fc.assert(
     fc.property(fc.array(anyBody, { maxLength: 6 }), fc.array(fc.nat(), { maxLength: 60 }), (bodies, cuts) => {
       const framer = new Framer(MAX)
       const stream = Buffer.concat(bodies.map(withLength))

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '../../src/group-records/index.ts'
 
@@ -47,12 +47,12 @@ test('offsets are version 3: key 1, group, topic, partition; offset, leader epoc
   expect(bytes?.toString('hex')).toBe('0003000000000000000500000002'.concat('00016d', '0000000000000007'))
 })
 
-test('any offset record round-trips', () => {
+test('any offset record round-trips', async () => {
   const int = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 })
   const time = fc.maxSafeInteger()
   const value = fc.record({ offset: time, leaderEpoch: int, metadata: fc.string(), commitTimestamp: time })
   const key = fc.record({ groupId: fc.string(), topic: fc.string(), partition: int })
-  fc.assert(
+  await fc.assert(
     fc.property(key, fc.option(value), (names, offset) => {
       const record = { kind: 'offset', ...names, value: offset } as GroupRecord
       const { key: keyBytes, value: valueBytes } = encodeGroupRecord(record)

@@ -9,8 +9,8 @@ import { type AnyTable, shapes } from '../support/tables.ts'
 const fromHex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex')
 
 /** A few valid messages of this shape, the same in every run. */
-function samples(table: AnyTable, version: number, count: number): Buffer[] {
-  return fc.sample(arbitraryStruct(table.fields, version), { numRuns: count, seed: 7 }).map(value => {
+async function samples(table: AnyTable, version: number, count: number): Promise<Buffer[]> {
+  return (await fc.sample(arbitraryStruct(table.fields, version), { numRuns: count, seed: 7 })).map(value => {
     const writer = new WireWriter()
     table.encode(writer, value, version)
     return Buffer.concat(writer.chunks())
@@ -53,8 +53,8 @@ const OVERSIZED_LENGTHS = [
 const lies = OVERSIZED_LENGTHS.map(lie => Buffer.from(lie, 'hex'))
 
 describe.each(shapes)('%s v%i', (_name, version, table) => {
-  test('is rejected when truncated at any byte, or followed by a trailing byte', () => {
-    for (const bytes of samples(table, version, 3)) {
+  test('is rejected when truncated at any byte, or followed by a trailing byte', async () => {
+    for (const bytes of await samples(table, version, 3)) {
       expect(accepts(table, version, bytes)).toBe(true)
       // Long messages are mostly records and text, where all truncations behave alike.
       const step = Math.max(1, Math.floor(bytes.length / 200))
@@ -64,8 +64,8 @@ describe.each(shapes)('%s v%i', (_name, version, table) => {
     }
   })
 
-  test('survives false lengths and counts at any byte', () => {
-    for (const bytes of samples(table, version, 2)) {
+  test('survives false lengths and counts at any byte', async () => {
+    for (const bytes of await samples(table, version, 2)) {
       const step = Math.max(1, Math.floor(bytes.length / 60))
       for (let at = 0; at < bytes.length; at += step) {
         for (const lie of lies) {
@@ -77,12 +77,12 @@ describe.each(shapes)('%s v%i', (_name, version, table) => {
     }
   })
 
-  test('survives noise', () => {
+  test('survives noise', async () => {
     const noise = fc.oneof(
       fc.uint8Array({ maxLength: 200 }),
       fc.array(fc.constantFrom(0, 1, 2, 3, 255), { maxLength: 200 }).map(bytes => Uint8Array.from(bytes))
     )
-    fc.assert(
+    await fc.assert(
       fc.property(noise, bytes => {
         accepts(table, version, Buffer.from(bytes))
       }),

@@ -15,8 +15,8 @@ function encode(table: AnyTable, value: unknown, version: number): Buffer {
   return whole
 }
 
-test.each(shapes)('%s v%i: any value survives, and so do its bytes', (_name, version, table) => {
-  fc.assert(
+test.each(shapes)('%s v%i: any value survives, and so do its bytes', async (_name, version, table) => {
+  await fc.assert(
     fc.property(arbitraryStruct(table.fields, version), value => {
       const bytes = encode(table, value, version)
       const reader = new WireReader(bytes)

@@ -24,9 +24,9 @@ const anyInt64 = fc.oneof(
   fc.constantFrom(...edges, 2n ** 63n - 1n, -(2n ** 63n))
 )
 
-test('reads what BigInt reads and rejects what a number cannot hold', () => {
+test('reads what BigInt reads and rejects what a number cannot hold', async () => {
   const bytes = Buffer.alloc(11)
-  fc.assert(
+  await fc.assert(
     fc.property(anyInt64, fc.integer({ min: 0, max: 3 }), (value, offset) => {
       bytes.writeBigInt64BE(value, offset)
       expect(readClampedInt64(bytes, offset)).toBe(Number(value < -SAFE ? -SAFE : value > SAFE ? SAFE : value))
@@ -37,9 +37,9 @@ test('reads what BigInt reads and rejects what a number cannot hold', () => {
   )
 })
 
-test('writes what BigInt writes', () => {
+test('writes what BigInt writes', async () => {
   const bytes = Buffer.alloc(8)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(fc.maxSafeInteger(), fc.constantFrom(...edges.map(Number).filter(Number.isSafeInteger))),
       value => {

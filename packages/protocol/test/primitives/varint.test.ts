@@ -33,8 +33,8 @@ const anyInt53 = fc.oneof(
   fc.constantFrom(Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER)
 )
 
-test('unsigned varints match the BigInt reference', () => {
-  fc.assert(
+test('unsigned varints match the BigInt reference', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.nat(), fc.nat(300), fc.constant(2 ** 31 - 1)), value => {
       const bytes = slowVarint(BigInt(value))
       expect(written(writer => writer.unsignedVarint(value))).toEqual(bytes)
@@ -45,8 +45,8 @@ test('unsigned varints match the BigInt reference', () => {
   )
 })
 
-test('varints match the BigInt reference', () => {
-  fc.assert(
+test('varints match the BigInt reference', async () => {
+  await fc.assert(
     fc.property(anyInt32, value => {
       const bytes = slowVarint(zigZag(value, 32n))
       expect(written(writer => writer.varint(value))).toEqual(bytes)
@@ -57,8 +57,8 @@ test('varints match the BigInt reference', () => {
   )
 })
 
-test('varlongs match the BigInt reference', () => {
-  fc.assert(
+test('varlongs match the BigInt reference', async () => {
+  await fc.assert(
     fc.property(anyInt53, value => {
       const bytes = slowVarint(zigZag(value, 64n))
       expect(written(writer => writer.varlong(value))).toEqual(bytes)
@@ -69,9 +69,9 @@ test('varlongs match the BigInt reference', () => {
   )
 })
 
-test('varlongs beyond 53 bits are rejected', () => {
+test('varlongs beyond 53 bits are rejected', async () => {
   const max = BigInt(Number.MAX_SAFE_INTEGER)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), value => {
       const reader = new WireReader(slowVarint(BigInt.asUintN(64, (value << 1n) ^ (value >> 63n))))
       if (value >= -max && value <= max) expect(reader.varlong()).toBe(Number(value))

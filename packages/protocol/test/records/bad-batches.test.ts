@@ -278,10 +278,10 @@ describe('random corruption', () => {
     { ...RULES, checkRecords: false, isCompacted: true }
   ]
 
-  test('is accepted or rejected, and causes no other error', () => {
+  test('is accepted or rejected, and causes no other error', async () => {
     const flips = fc.array(fc.record({ at: fc.nat(10_000), value: fc.nat(255) }), { minLength: 1, maxLength: 5 })
     const kept = fc.record({ from: fc.nat(3), to: fc.nat(60) })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...CODECS),
         flips,
@@ -309,9 +309,9 @@ describe('random corruption', () => {
     )
   })
 
-  test('a batch that is accepted can be read', () => {
+  test('a batch that is accepted can be read', async () => {
     const flips = fc.array(fc.record({ at: fc.nat(10_000), value: fc.nat(255) }), { minLength: 1, maxLength: 3 })
-    fc.assert(
+    await fc.assert(
       fc.property(flips, bytes => {
         const corrupted = goodBatch()
         for (const { at, value } of bytes) corrupted[61 + (at % (corrupted.length - 61))] = value

@@ -15,8 +15,8 @@ import {
 } from '../../src/records/index.ts'
 import { anyRecords, batchOf, expected, NOW_MS, record, validate } from './batches.ts'
 
-test('sizes are predicted exactly', () => {
-  fc.assert(
+test('sizes are predicted exactly', async () => {
+  await fc.assert(
     fc.property(anyRecords, records => {
       const builder = new RecordBatchBuilder()
       let sizeInBytes = 61
@@ -31,8 +31,8 @@ test('sizes are predicted exactly', () => {
   )
 })
 
-test('timestamp deltas cover the whole timestamp range', () => {
-  fc.assert(
+test('timestamp deltas cover the whole timestamp range', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.maxSafeNat(), { minLength: 1, maxLength: 5 }), timestamps => {
       const records = timestamps.map(timestamp => record({ timestamp }))
       expect(readRecords(batchOf(records)).map(one => one.timestamp)).toEqual(timestamps)

@@ -51,8 +51,8 @@ test('sequences wrap from 2^31 − 1 to 0', () => {
   expect(header.readLastSequence(goodBatch({ baseSequence: 2 ** 31 - 1 }), 0)).toBe(1)
 })
 
-test('offset and leader epoch are stamped without touching what the CRC covers', () => {
-  fc.assert(
+test('offset and leader epoch are stamped without touching what the CRC covers', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), fc.nat(2 ** 31 - 1), (offset, epoch) => {
       const batch = goodBatch()
       header.stampOffsetAndEpoch(batch, 0, offset, epoch)
@@ -77,8 +77,8 @@ test('maximum timestamp and type are under the CRC', () => {
   expect(batch).toEqual(goodBatch())
 })
 
-test('64-bit fields of hostile headers are rounded, never NaN, and nothing throws', () => {
-  fc.assert(
+test('64-bit fields of hostile headers are rounded, never NaN, and nothing throws', async () => {
+  await fc.assert(
     fc.property(anyHeader, bytes => {
       expect(header.readBaseOffset(bytes, 0)).toBe(Number(bytes.readBigInt64BE(0)))
       expect(header.readMaxTimestamp(bytes, 0)).toBe(Number(bytes.readBigInt64BE(35)))

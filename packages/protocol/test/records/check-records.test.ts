@@ -70,9 +70,9 @@ const edits = fc.array(fc.tuple(fc.nat(), fc.oneof(fc.nat(255), fc.constantFrom(
   maxLength: 3
 })
 
-test('validation matches the reference implementation on any bytes', () => {
+test('validation matches the reference implementation on any bytes', async () => {
   const around = fc.integer({ min: -50, max: 50 })
-  fc.assert(
+  await fc.assert(
     fc.property(anyRecords, edits, fc.boolean(), around, (records, changes, isKeyRequired, shift) => {
       const batch = batchOf(records, {})
       const baseTimestamp = Number(batch.readBigInt64BE(27))

@@ -1,5 +1,5 @@
 // Picking records from a batch.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   CODEC_NAMES,
@@ -27,8 +27,8 @@ function batchOf(records: readonly RecordInput[], codec: CodecName) {
   return builder.build({ codec, baseOffset: 1000 })
 }
 
-test('the picked records are unchanged, in a batch with a valid CRC', () => {
-  fc.assert(
+test('the picked records are unchanged, in a batch with a valid CRC', async () => {
+  await fc.assert(
     fc.property(fc.array(record, { minLength: 1 }), fc.constantFrom(...CODEC_NAMES), (records, codec) => {
       const batch = batchOf(records, codec)
       const picked = new IndexedBatch(batch).select(records.flatMap(({ isPicked }, at) => (isPicked ? [at] : [])))

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { legacyMessage, legacyMessages } from '../../../../tests/sim/kit/legacy-messages.ts'
 import {
@@ -86,8 +86,8 @@ const logs = fc.array(entry, { minLength: 1, maxLength: 5 }).map(entries => {
   return { log: Buffer.concat(parts), parts, expected }
 })
 
-test('a log of mixed formats yields its records, and the same batches from whichever message a fetch begins', () => {
-  fc.assert(
+test('a log of mixed formats yields its records, and the same batches from whichever message a fetch begins', async () => {
+  await fc.assert(
     fc.property(logs, ({ log, parts, expected }) => {
       expect(read(log)).toEqual(expected)
       expect(Buffer.concat(parts.map(part => asRecordBatches(part, 0)))).toEqual(asRecordBatches(log, 0))
@@ -95,8 +95,8 @@ test('a log of mixed formats yields its records, and the same batches from which
   )
 })
 
-test('a response that is cut anywhere yields a prefix of the records', () => {
-  fc.assert(
+test('a response that is cut anywhere yields a prefix of the records', async () => {
+  await fc.assert(
     fc.property(logs, fc.nat(), ({ log, expected }, length) => {
       const records = read(log.subarray(0, length % log.length))
       expect(records).toEqual(expected.slice(0, Math.min(records.length, expected.length - 1)))
@@ -109,9 +109,9 @@ test('a wrapper loses its records below the fetch offset', () => {
   expect(read(legacyMessages(1, 'gzip', records), 6)).toEqual(records.slice(1))
 })
 
-test('a changed byte under the CRC ends the response before its message, or is an error in the first one', () => {
+test('a changed byte under the CRC ends the response before its message, or is an error in the first one', async () => {
   const first = legacyMessage(1, recordAt(0))
-  fc.assert(
+  await fc.assert(
     fc.property(entry, fc.nat(), fc.integer({ min: 1, max: 255 }), ({ magic, codec }, position, bits) => {
       const second = legacyMessages(magic % 2, codec, [recordAt(1)])
       const at = 17 + (position % (second.length - 17))
@@ -122,9 +122,9 @@ test('a changed byte under the CRC ends the response before its message, or is a
   )
 })
 
-test('a wrapper with a valid CRC and any content yields valid batches or an InvalidRecordError', () => {
+test('a wrapper with a valid CRC and any content yields valid batches or an InvalidRecordError', async () => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(entry, edits, fc.boolean(), ({ magic, codec }, changes, isInside) => {
       const inner = legacyMessages(magic % 2, 'none', [recordAt(1), recordAt(2)])
       const change = (target: Buffer): Buffer => {

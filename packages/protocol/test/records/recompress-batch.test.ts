@@ -6,8 +6,8 @@ import { anyRecords, batchOf, CODECS, changed, goodBatch, rejectionOf, validate 
 const LIMIT = 1024 * 1024
 const options = { producerId: 5, producerEpoch: 1, baseSequence: 77, isTransactional: true }
 
-test('is the batch that the producer would have sent with that codec', () => {
-  fc.assert(
+test('is the batch that the producer would have sent with that codec', async () => {
+  await fc.assert(
     fc.property(anyRecords, fc.constantFrom(...CODECS), fc.constantFrom(...CODECS), (records, from, to) => {
       const batch = batchOf(records, { ...options, codec: from })
       const before = Buffer.from(batch)

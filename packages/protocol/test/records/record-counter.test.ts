@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { countRecords, RecordCounter } from '../../src/records/index.ts'
 import { batchOf, goodBatch, record } from './batches.ts'
@@ -10,8 +10,8 @@ const all = Buffer.concat([
   goodBatch()
 ])
 
-test('the record count does not depend on chunk boundaries', () => {
-  fc.assert(
+test('the record count does not depend on chunk boundaries', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 0, max: 200 })), sizes => {
       const counter = new RecordCounter()
       let count = 0

@@ -28,8 +28,8 @@ const int64 = fc.oneof(
 const tail = fc.uint8Array({ maxLength: 3 }).map(bytes => Buffer.from(bytes))
 
 describe('values match the BigInt reference', () => {
-  test('varint', () => {
-    fc.assert(
+  test('varint', async () => {
+    await fc.assert(
       fc.property(int32, tail, (value, after) => {
         const cursor = cursorOver(slowVarint(value, 32n), after)
         expect(cursor.varint()).toBe(Number(value))
@@ -39,8 +39,8 @@ describe('values match the BigInt reference', () => {
     )
   })
 
-  test('varlong: exact within ±(2^53 − 1), rounded outside', () => {
-    fc.assert(
+  test('varlong: exact within ±(2^53 − 1), rounded outside', async () => {
+    await fc.assert(
       fc.property(int64, tail, (value, after) => {
         const cursor = cursorOver(slowVarint(value, 64n), after)
         expect(cursor.varlong() + 0).toBe(Number(value))
@@ -52,8 +52,8 @@ describe('values match the BigInt reference', () => {
 })
 
 describe('an unterminated varint', () => {
-  test('is rejected where the bytes end, whatever follows them in the buffer', () => {
-    fc.assert(
+  test('is rejected where the bytes end, whatever follows them in the buffer', async () => {
+    await fc.assert(
       fc.property(int64, fc.nat(9), (value, cut) => {
         const bytes = slowVarint(value, 64n)
         const cursor = new RecordCursor(Buffer.concat([bytes, Buffer.alloc(9)]), 0, Math.min(cut, bytes.length - 1))

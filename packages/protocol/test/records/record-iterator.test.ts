@@ -11,8 +11,8 @@ import {
 } from '../../src/records/index.ts'
 import { anyRecords, batchAround, batchOf, CODECS, changed, expected, goodBatch, NOW_MS, record } from './batches.ts'
 
-test('records come back as they went in, with every codec, at their offsets', () => {
-  fc.assert(
+test('records come back as they went in, with every codec, at their offsets', async () => {
+  await fc.assert(
     fc.property(anyRecords, fc.constantFrom(...CODECS), fc.maxSafeNat(), (records, codec, offset) => {
       const baseOffset = Math.min(offset, Number.MAX_SAFE_INTEGER - records.length)
       expect(readRecords(batchOf(records, { codec, baseOffset }))).toEqual(expected(records, baseOffset))
@@ -77,9 +77,9 @@ describe('corruption', () => {
     expect(() => readRecords(big, { decompressedBytesMax: 1000 })).toThrow(DecompressedTooLarge)
   })
 
-  test('throws no other errors', () => {
+  test('throws no other errors', async () => {
     const flips = fc.array(fc.record({ at: fc.nat(10_000), value: fc.nat(255) }), { minLength: 1, maxLength: 4 })
-    fc.assert(
+    await fc.assert(
       fc.property(flips, fc.constantFrom(...CODECS), (bytes, codec) => {
         const batch = goodBatch({ codec })
         // The length, magic and count stay intact, because log readers have already checked them.

@@ -52,8 +52,8 @@ describe('a valid batch', () => {
     })
   })
 
-  test('is accepted with every codec, stays as it was, and gives its records back', () => {
-    fc.assert(
+  test('is accepted with every codec, stays as it was, and gives its records back', async () => {
+    await fc.assert(
       fc.property(anyRecords, fc.constantFrom(...CODECS), (records, codec) => {
         const batch = batchOf(records, { codec })
         const before = Buffer.from(batch)

@@ -35,8 +35,8 @@ test('the visitor may stop', () => {
   expect(end).toBe(batches[0]?.length)
 })
 
-test('the walk terminates on any input', () => {
-  fc.assert(
+test('the walk terminates on any input', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), bytes => {
       const buffer = Buffer.from(bytes)
       const end = walkBatches(buffer, () => true)

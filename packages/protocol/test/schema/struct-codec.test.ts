@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, expect, test, vi } from 'vitest'
 import { WireReader } from '../../src/primitives/wire-reader.ts'
 import { WireWriter } from '../../src/primitives/wire-writer.ts'
@@ -12,7 +12,7 @@ afterEach(() => vi.unstubAllGlobals())
 
 const FETCH_AND_PRODUCE = shapes.filter(([name]) => /^(Fetch|Produce)Re/.test(name))
 
-test.each(FETCH_AND_PRODUCE)('%s v%i is the same without code generation', (_name, version, table) => {
+test.each(FETCH_AND_PRODUCE)('%s v%i is the same without code generation', async (_name, version, table) => {
   const shape = { version, flexible: version >= table.flexibleFrom }
   const compile = () => ({
     encode: compileStructEncode(table.fields, shape),
@@ -38,7 +38,7 @@ test.each(FETCH_AND_PRODUCE)('%s v%i is the same without code generation', (_nam
       return { bytes, whole, truncated: String(error) }
     }
   }
-  fc.assert(
+  await fc.assert(
     fc.property(arbitraryStruct(table.fields, version), fc.nat(), (value, cut) => {
       expect(outcomeOf(looped, value, cut)).toEqual(outcomeOf(generated, value, cut))
     }),

@@ -8,8 +8,7 @@ import type { Rejection } from '../core/raft.ts'
  * may not be applied.
  */
 export type Outcome<Result> =
-  | { readonly isDone: true; readonly result: Result }
-  | { readonly isDone: false; readonly why: Rejection | 'unknown' }
+  { readonly isDone: true; readonly result: Result } | { readonly isDone: false; readonly why: Rejection | 'unknown' }
 
 type OutcomeCallback<Result> = (outcome: Outcome<Result>) => void
 

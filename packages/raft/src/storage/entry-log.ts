@@ -170,11 +170,11 @@ export class EntryLog {
   readFrom(index: number): Entry[] {
     const entries: Entry[] = []
     const untilOffset = this.#log.logEndOffset
-    for (let nextIndex = Math.max(index, this.#log.logStartOffset); nextIndex < untilOffset; ) {
+    for (let nextIndex = Math.max(index, this.#log.logStartOffset); nextIndex < untilOffset;) {
       const read = this.#log.read({ fromOffset: nextIndex, untilOffset, bytesMax: READ_BYTES, minOneBatch: true })
       try {
         const bytes = read.buffer ?? Buffer.alloc(0)
-        for (let position = 0; position < bytes.length || position === 0; ) {
+        for (let position = 0; position < bytes.length || position === 0;) {
           const batch = this.#batches.validateAt(bytes, position)
           if (batch?.index !== nextIndex) throw this.#corruptionError(`entry ${nextIndex} is missing or corrupt`)
           entries.push(this.#batches.entryOf(bytes, batch))

@@ -144,7 +144,7 @@ export class LogCopy {
 
   *#validBatches(bytes: Buffer): Generator<BatchPosition, void> {
     this.#sizeBytes = 0
-    for (let previous: Position | null = null; ; ) {
+    for (let previous: Position | null = null; ;) {
       const batch = this.#batches.validateAt(bytes, this.#sizeBytes)
       if (batch === null) return
       if (previous !== null && (batch.index !== previous.index + 1 || batch.term < previous.term)) return

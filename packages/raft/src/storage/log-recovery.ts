@@ -278,7 +278,7 @@ function* readValidEntries({ disk, clock, directory }: SalvageOptions): Generato
     const bytes = readWhole(disk, `${directory}/${name}`)
     // No checksum covers an entry's index, so it must be checked against the previous entry's.
     let expectedIndex: number | null = file.baseOffset
-    for (let position = 0; position < bytes.length; ) {
+    for (let position = 0; position < bytes.length;) {
       const batch = batches.validateAt(bytes, position)
       if (batch === null || (expectedIndex !== null && batch.index !== expectedIndex)) {
         expectedIndex = null

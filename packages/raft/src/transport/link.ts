@@ -116,7 +116,7 @@ export class Link {
     this.#lastReceivedMs = this.#options.clock.monotonicMs()
     this.#closeWhenIdle(socket)
     socket.write(frame(Buffer.from(JSON.stringify(request))))
-    socket.on('data', chunk => this.#handleData(socket, reader, chunk))
+    socket.on('data', (chunk: Buffer) => this.#handleData(socket, reader, chunk))
     let code: string | undefined
     socket.on('error', (error: NodeJS.ErrnoException) => {
       code = error.code

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Entry, Membership } from '../../src/core/entry.ts'
 import { RaftLog } from '../../src/core/log.ts'
@@ -57,8 +57,8 @@ function run(log: RaftLog, model: Model, what: Step): void {
   }
 }
 
-test('the log behaves like a list with a compacted prefix', () => {
-  fc.assert(
+test('the log behaves like a list with a compacted prefix', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       const log = new RaftLog({ index: 0, term: 0, membership: FIRST }, [])
       const model: Model = { entries: [], firstIndex: 1 }

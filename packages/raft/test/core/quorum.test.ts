@@ -1,9 +1,9 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { majorityOf, quorumValue } from '../../src/core/membership.ts'
 
-test('what a majority has reached is the largest value that more than half are at or above', () => {
-  fc.assert(
+test('what a majority has reached is the largest value that more than half are at or above', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 7 }), values => {
       const reached = values.filter(value => values.filter(other => other >= value).length * 2 > values.length)
       expect(quorumValue(values)).toBe(Math.max(...reached))

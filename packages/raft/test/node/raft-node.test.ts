@@ -27,7 +27,7 @@ interface Started {
 
 async function start(directory: string, options: Partial<RaftNodeOptions<number>> = {}): Promise<Started> {
   const machine = new Counter()
-  const snapshots = new ClassicLevel<string>(`${directory}/snapshots`)
+  const snapshots = new ClassicLevel(`${directory}/snapshots`)
   const node = await startRaftNode({
     cluster: 'test',
     name: 'n',

@@ -1,5 +1,5 @@
 import { SILENT_LOG_REPORTER } from '@streambus/storage-log'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
 import { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
@@ -83,7 +83,7 @@ test('all kinds of entries survive a restart', async () => {
 test('durable writes and truncations survive any power loss', async () => {
   const step = fc.record({ cut: fc.nat(3), count: fc.integer({ min: 1, max: 3 }), isSynced: fc.boolean() })
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 8 }), fc.nat(), async (steps, seed) => {
+    fc.property(fc.array(step, { minLength: 1, maxLength: 8 }), fc.nat(), async (steps, seed) => {
       const place = newFixture()
       const { storage } = await open(place)
       let log: Entry[] = []

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Entry, Membership, Position } from '../../src/core/entry.ts'
 import type { ApplicationMessage, NodeMessage } from '../../src/node/interfaces.ts'
@@ -58,9 +58,9 @@ const message: fc.Arbitrary<NodeMessage | ApplicationMessage> = fc.oneof(
   fc.record({ from: fc.string(), to: fc.string(), term: fc.constant(0), body: program })
 )
 
-test('every message arrives as it was sent', () => {
+test('every message arrives as it was sent', async () => {
   const codec = new MessageCodec()
-  fc.assert(
+  await fc.assert(
     fc.property(message, sent => {
       expect(codec.decode(codec.encode(sent))).toEqual(sent)
     })
@@ -76,7 +76,7 @@ test('messages of a snapshot transfer have no term', () => {
   }
 })
 
-test('invalid bytes throw BadMessage, and the next message is decoded', () => {
+test('invalid bytes throw BadMessage, and the next message is decoded', async () => {
   const codec = new MessageCodec()
   const decode = (what: Uint8Array): unknown => {
     try {
@@ -86,11 +86,11 @@ test('invalid bytes throw BadMessage, and the next message is decoded', () => {
       return null
     }
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), what => void decode(what)),
     { numRuns: 2_000 }
   )
-  fc.assert(
+  await fc.assert(
     fc.property(message, fc.nat(200), fc.nat(255), (sent, at, byte) => {
       const spoiled = Buffer.from(codec.encode(sent))
       spoiled[at % spoiled.length] = byte

@@ -56,7 +56,7 @@ function sendRaw(address: string, bytes: Buffer): Promise<string> {
   return new Promise(resolve => {
     let response = ''
     const socket = net.connect(Number(port), host)
-    socket.on('data', chunk => (response += chunk.toString()))
+    socket.on('data', (chunk: Buffer) => (response += chunk.toString()))
     socket.on('error', () => {})
     socket.on('close', () => resolve(response))
     socket.write(bytes)
@@ -109,7 +109,7 @@ test('an open link is kept if the peer advertises another address, and reconnect
 
 test('an application opens a dedicated connection to a peer', async () => {
   const visited = (from: string, socket: net.Socket) =>
-    void socket.on('data', chunk => socket.write(`${from} said ${chunk.toString()}`))
+    void socket.on('data', (chunk: Buffer) => socket.write(`${from} said ${chunk.toString()}`))
   const a = await start('a')
   const b = await start('b', { visited })
   await expect(a.transport.connectToApplication('b')).rejects.toThrow(/node b is unknown/)
@@ -140,7 +140,7 @@ test('the first frame to a peer is the handshake response, however late its requ
   const [host, port] = address.split(':')
   const socket = net.connect(Number(port), host)
   const events: Buffer[] = []
-  socket.on('data', chunk => void events.push(chunk))
+  socket.on('data', (chunk: Buffer) => void events.push(chunk))
   await new Promise(resolve => void socket.once('connect', resolve))
   for (let i = 0; i < 10; i++) {
     clock.advance(300)

@@ -14,15 +14,6 @@ export interface RawNumber {
 /** Deeper nesting is rejected, so that code that walks a schema can recurse. */
 const DEPTH_MAX = 200
 
-type Reviver = (key: string, value: unknown, context: { readonly source?: string }) => unknown
-
-/** JSON source text access (ES2026), which TypeScript's library does not declare. */
-const exactJson = JSON as unknown as {
-  parse(text: string, reviver: Reviver): unknown
-  rawJSON(text: string): RawNumber
-  isRawJSON(value: unknown): value is RawNumber
-}
-
 /** Parses JSON and keeps the exact digits of numbers. Throws SyntaxError with the position of the error. */
 export function parseJson(text: string): Json {
   checkDepth(text)
@@ -36,8 +27,8 @@ export function parseJsonValue(text: string): Json {
 }
 
 function parsePreservingDigits(text: string): Json {
-  return exactJson.parse(text, (_key, value, { source }) =>
-    typeof value === 'number' && source !== undefined && String(value) !== source ? exactJson.rawJSON(source) : value
+  return JSON.parse(text, (_key, value, { source }) =>
+    typeof value === 'number' && source !== undefined && String(value) !== source ? JSON.rawJSON(source) : value
   ) as Json
 }
 
@@ -63,7 +54,7 @@ export function writeJson(value: Json): string {
 /** Serializes JSON with fractions as Java prints them: 1.50 is `1.5`, and 1e10 `1.0E10`. */
 export function writeJavaJson(value: Json): string {
   return JSON.stringify(value, (_key, item: Json) =>
-    isRaw(item) && /[.eE]/.test(item.rawJSON) ? exactJson.rawJSON(javaDouble(Number(item.rawJSON))) : item
+    isRaw(item) && /[.eE]/.test(item.rawJSON) ? JSON.rawJSON(javaDouble(Number(item.rawJSON))) : item
   )
 }
 
@@ -76,7 +67,7 @@ function javaDouble(value: number): string {
 }
 
 export function isObject(value: Json | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !exactJson.isRawJSON(value)
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON(value)
 }
 
 export function isArray(value: Json | undefined): value is readonly Json[] {
@@ -86,13 +77,13 @@ export function isArray(value: Json | undefined): value is readonly Json[] {
 /** Null if the value is not a number. */
 export function numberOf(value: Json | undefined): number | null {
   if (typeof value === 'number') return value
-  return exactJson.isRawJSON(value) ? Number(value.rawJSON) : null
+  return JSON.isRawJSON(value) ? Number(value.rawJSON) : null
 }
 
 /** The digits of a number; null for anything else. */
 export function digitsOf(value: Json | undefined): string | null {
   if (typeof value === 'number') return String(value)
-  return exactJson.isRawJSON(value) ? value.rawJSON : null
+  return JSON.isRawJSON(value) ? value.rawJSON : null
 }
 
 /** An own property of the object; inherited properties are undefined. */
@@ -117,7 +108,7 @@ export function canonicalJson(value: Json): string {
 }
 
 function isRaw(value: Json): value is RawNumber {
-  return exactJson.isRawJSON(value)
+  return JSON.isRawJSON(value)
 }
 
 /** Null if the property is absent or is not a string. */

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { exitWithUsage, parseOptions } from '../../../../tools/script-options.ts'
 import { recordCodec } from '../../src/codec/index.ts'
 import { protobufFormat } from '../../src/schema/protobuf/format.ts'
@@ -47,7 +47,7 @@ function report(what: string, verdicts: readonly string[]): void {
   if (wrong.length > 0) process.exitCode = 1
 }
 
-function avroSchemas(): string[] {
+async function avroSchemas(): Promise<string[]> {
   let names = 0
   const named = (type: string, more: object): object => ({ type, name: `n${names % 2}.T${names++}`, ...more })
   const recordOf = (types: readonly unknown[]): object =>
@@ -67,12 +67,12 @@ function avroSchemas(): string[] {
       tie('root')
     )
   }))
-  return fc.sample(root, { numRuns: count, seed: 1 }).map(schema => JSON.stringify(schema))
+  return (await fc.sample(root, { numRuns: count, seed: 1 })).map(schema => JSON.stringify(schema))
 }
 
-function checkAvro(jar: string): void {
+async function checkAvro(jar: string): Promise<void> {
   const java = ['java', '-cp', jar, path.join(import.meta.dirname, 'AvroPeer.java')]
-  const ours = callPeer(java, avroSchemas()).map(line => {
+  const ours = callPeer(java, await avroSchemas()).map(line => {
     const [schema = '', hex = '', json = ''] = line.split('\t')
     const codec = recordCodec({ schemaType: 'AVRO', schema, references })
     return [schema, hex, codec.encode(json).toString('hex'), codec.decode(Buffer.from(hex, 'hex'))].join('\t')
@@ -116,5 +116,5 @@ function checkProtobuf(python: string): void {
 
 if (values['avro-jar'] === undefined && values.python === undefined)
   exitWithUsage(USAGE, 'missing --avro-jar or --python')
-if (values['avro-jar'] !== undefined) checkAvro(values['avro-jar'])
+if (values['avro-jar'] !== undefined) await checkAvro(values['avro-jar'])
 if (values.python !== undefined) checkProtobuf(values.python)

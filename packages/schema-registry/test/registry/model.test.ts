@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { TestClient } from '../client.ts'
 import { MemorySchemaLog } from '../memory-log.ts'
@@ -122,7 +122,7 @@ const ORDER_CHANGES: Step[] = [
 
 test('responses match the model, also after a replay of the topic with or without compaction', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 20 }), async steps => {
+    fc.property(fc.array(step, { maxLength: 20 }), async steps => {
       const client = new TestClient()
       await client.send('PUT', '/config', { compatibility: 'NONE' })
       const model = new Model()

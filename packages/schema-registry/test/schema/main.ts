@@ -5,12 +5,12 @@ import { checkProtoPairs } from './protobuf/reads.ts'
 
 const PAIRS = 10_000
 
-const checks: readonly (readonly [name: string, check: (pairs: number) => number])[] = [
+const checks: readonly (readonly [name: string, check: (pairs: number) => Promise<number>])[] = [
   ['JSON Schema, draft 7', pairs => checkJsonPairs(7, pairs)],
   ['JSON Schema, draft 2020-12', pairs => checkJsonPairs(2020, pairs)],
   ['Protobuf', checkProtoPairs]
 ]
 for (const [name, check] of checks) {
-  const compatible = check(PAIRS)
+  const compatible = await check(PAIRS)
   process.stdout.write(`${name}: ${PAIRS} pairs; ${compatible} differ, are compatible, and read what was written\n`)
 }

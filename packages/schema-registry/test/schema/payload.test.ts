@@ -1,5 +1,5 @@
 import avsc, { type Schema, type Type } from 'avsc'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { describe, expect, test } from 'vitest'
 import { avroFormat } from '../../src/schema/avro/format.ts'
@@ -22,10 +22,10 @@ function problemOf(format: SchemaFormat, schema: unknown, bytes: Uint8Array, ref
 }
 
 describe('Avro', () => {
-  test('avsc payloads are valid, and avsc decodes every corrupted payload that is still valid', () => {
+  test('avsc payloads are valid, and avsc decodes every corrupted payload that is still valid', async () => {
     const corruption = fc.record({ cut: fc.nat(3), at: fc.nat(), to: fc.nat(255), isChanged: fc.boolean() })
     let rejectedCount = 0
-    fc.assert(
+    await fc.assert(
       fc.property(avroPair, corruption, ({ reader }, { cut, at, to, isChanged }) => {
         const type = avsc.Type.forSchema(JSON.parse(reader) as Schema, { wrapUnions: true })
         const whole = sampleOf(type)
@@ -108,7 +108,7 @@ describe('Protobuf', () => {
   const { root } = protobuf.parse(text)
   const encode = (name: string, value: object): Uint8Array => root.lookupType(name).encode(value).finish()
 
-  test('protobufjs payloads are valid', () => {
+  test('protobufjs payloads are valid', async () => {
     const int32 = fc.integer()
     const inner = fc.record({ id: int32, counts: fc.dictionary(fc.string({ unit: 'grapheme' }), int32) })
     const outer = fc.record(
@@ -122,7 +122,7 @@ describe('Protobuf', () => {
       },
       { requiredKeys: [] }
     )
-    fc.assert(
+    await fc.assert(
       fc.property(outer, value => {
         expect(problemOf(protobufFormat, text, Buffer.from([0, ...encode('Outer', value)]))).toBeNull()
       })

@@ -177,7 +177,7 @@ function findNextValidFrame(file: Buffer, from: number, generation: number): Dec
 function* entriesOf(file: Buffer, frameStarts: readonly number[]): Generator<JournalEntry, void> {
   for (const frameStart of frameStarts) {
     const frameEnd = frameStart + file.readUInt32BE(frameStart + 8)
-    for (let byteOffset = frameStart + FRAME_HEADER_BYTES; byteOffset < frameEnd; ) {
+    for (let byteOffset = frameStart + FRAME_HEADER_BYTES; byteOffset < frameEnd;) {
       const nameEnd = byteOffset + ENTRY_HEADER_BYTES + file.readUInt16BE(byteOffset)
       const length = file.readUInt32BE(byteOffset + 14)
       const end = length === INVALIDATION_LENGTH ? nameEnd : nameEnd + length

@@ -161,7 +161,7 @@ function* decodeEntries(view: DataView, { nowMs, fileMs }: SnapshotTimes): Gener
   const continues = (at: number): boolean =>
     at < view.byteLength && getInt64(view, at) === getInt64(view, at - ENTRY_BYTES)
   const hasWriteTimes = continues(ENTRY_BYTES) && getInt64(view, OFFSET_AT) < 0
-  for (let at = 0; at < view.byteLength; ) {
+  for (let at = 0; at < view.byteLength;) {
     const entry = new ProducerEntry(getInt64(view, at), view.getInt16(at + EPOCH_AT), fileMs)
     const firstAt = at
     do {

@@ -117,7 +117,7 @@ function hasZeroSector(file: DiskFile, from: number, until: number): boolean {
 /** Whether the file has nothing but zeros in [from, until). */
 export function isZeroUntil(file: DiskFile, from: number, until: number): boolean {
   const chunk = Buffer.allocUnsafe(Math.min(SEARCH_CHUNK_BYTES, until - from))
-  for (let position = from; position < until; ) {
+  for (let position = from; position < until;) {
     const count = file.read(chunk.subarray(0, until - position), position)
     if (count === 0 || !isZero(chunk, 0, count)) return count === 0
     position += count

@@ -47,7 +47,7 @@ function lastBatchIn(file: DiskFile, baseOffset: number): LastBatch | null {
   let isCompacted = false
   let previousEpoch = -1
   let confirmedEpoch = -1
-  for (let from = 0; from >= 0; ) {
+  for (let from = 0; from >= 0;) {
     const scanner = new BatchScanner(file, { from, until, chunkBytes: SCAN_CHUNK_BYTES })
     const { batch } = scanner
     let isAdjacent = from === 0

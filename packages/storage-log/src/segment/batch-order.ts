@@ -30,7 +30,7 @@ export function checkSuccessors(segments: SegmentList, index: number, position: 
   const segment = segments.all[index] as Segment
   const scanner = segment.scanNear(position)
   const segmentEnd = segments.all[index + 1]?.baseOffset ?? segment.endOffset
-  for (let hasBatch = segment.advance(scanner); hasBatch; ) {
+  for (let hasBatch = segment.advance(scanner); hasBatch;) {
     const { lastOffset } = scanner.batch
     hasBatch = scanner.next() === 'batch'
     if (lastOffset >= (hasBatch ? scanner.batch.baseOffset : segmentEnd)) throw new BatchOverlap(segment, position)
@@ -49,7 +49,7 @@ function checkSearch(segment: Segment, offset: number): void {
  */
 export function* scanInOrder(segment: Segment, position: number, logStartOffset = 0): Generator<BatchScanner> {
   const scanner = segment.scanNear(trustedStart(segment, position))
-  for (let endOffset = segment.baseOffset; segment.advance(scanner); ) {
+  for (let endOffset = segment.baseOffset; segment.advance(scanner);) {
     const { baseOffset, lastOffsetDelta } = scanner.batch
     const isOverlap = baseOffset < endOffset
     endOffset = Math.max(baseOffset, endOffset) + lastOffsetDelta + 1

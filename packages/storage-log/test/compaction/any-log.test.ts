@@ -3,8 +3,8 @@ import { describe, test } from 'vitest'
 import { CompactionRun, commandArbitrary } from './compaction-run.ts'
 
 describe('any log', () => {
-  test('keeps its latest values after any rounds, drops superseded records, and purges nothing early', () => {
-    fc.assert(
+  test('keeps its latest values after any rounds, drops superseded records, and purges nothing early', async () => {
+    await fc.assert(
       fc.property(fc.array(commandArbitrary, { minLength: 20, maxLength: 60 }), commands => {
         const run = new CompactionRun()
         for (const command of commands) run.step(command)

@@ -32,9 +32,9 @@ describe('the key hash', () => {
 })
 
 describe('the key map', () => {
-  test('behaves like a Map of strings until it is full', () => {
+  test('behaves like a Map of strings until it is full', async () => {
     const operation = fc.record({ key: fc.string({ maxLength: 2 }), isPut: fc.boolean() })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 2, max: 40 }), fc.array(operation, { maxLength: 200 }), (slots, operations) => {
         const map = new KeyMap(slots * 24, SEED)
         const model = new Map<string, number>()

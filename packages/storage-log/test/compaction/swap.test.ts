@@ -247,9 +247,9 @@ describe('the manifest', () => {
     expect(parseManifest(printManifest([0, 10, 2 ** 52]))).toEqual([0, 10, 2 ** 52])
   })
 
-  test('any changed byte is noticed', () => {
+  test('any changed byte is noticed', async () => {
     const text = printManifest([10, 20])
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(text.length - 1), fc.integer({ min: 1, max: 127 }), (at, flip) => {
         const changed = text.slice(0, at) + String.fromCharCode(text.charCodeAt(at) ^ flip) + text.slice(at + 1)
         expect(parseManifest(changed)).toBeNull()

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { FlushTrigger } from '../../src/log-reporter.ts'
 import { SILENT_LOG_REPORTER } from '../../src/log-reporter.ts'
@@ -8,8 +8,8 @@ type Step = 'append' | 'large' | 'request' | 'complete' | 'truncate'
 
 const steps = fc.array(fc.constantFrom<Step>('append', 'large', 'request', 'complete', 'truncate'), { maxLength: 40 })
 
-test('unsyncedSinceMs is always the time of the oldest write that is not durable', () => {
-  fc.assert(
+test('unsyncedSinceMs is always the time of the oldest write that is not durable', async () => {
+  await fc.assert(
     fc.property(steps, all => {
       const disk = newDisk({ syncs: 'manual' })
       const clock = new TestClock()

@@ -1,6 +1,6 @@
 import { readWhole } from '@streambus/base'
 import { readRecords, walkBatches } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ManualClock } from '../../../testkit/src/manual-clock.ts'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
@@ -167,9 +167,9 @@ const anyStep: fc.Arbitrary<(logs: Logs) => void> = fc.oneof(
   }
 )
 
-test('logs that share a journal keep their durable records, and truncated records never reappear', () => {
+test('logs that share a journal keep their durable records, and truncated records never reappear', async () => {
   const steps = fc.array(anyStep, { minLength: 1, maxLength: 80, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.constantFrom(100, 400, 1 << 20), (all, generationBytes) => {
       const logs = new Logs(generationBytes)
       for (const step of all) step(logs)

@@ -1,6 +1,6 @@
 // Applies random steps to a log and keeps a plain list of its records, for tests of lookups.
 import type { CodecName } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { makeMarker } from '../batches.ts'
 import { batchOf, NO_PRODUCER, type TestBatch } from '../model/batch-of.ts'
 import { outcomesOf } from '../model/oracle.ts'

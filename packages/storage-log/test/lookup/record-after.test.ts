@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { findUnread, type Unread, type UnreadSearch } from '../../src/index.ts'
 import { makeMarker } from '../batches.ts'
@@ -12,10 +12,10 @@ function searchOf({ world }: LogRun, fromOffset: number): UnreadSearch {
   return { fromOffset, untilOffset, lastStableOffset }
 }
 
-test('the oldest unread record matches a linear search, with and without an earlier result', () => {
+test('the oldest unread record matches a linear search, with and without an earlier result', async () => {
   const reads = fc.record({ reader: fc.nat(READERS - 1), to: fc.nat(10_000) })
   const steps = fc.array(fc.tuple(LOG_STEPS, fc.option(reads)), { minLength: 1, maxLength: 60, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(LOG_CONFIGS, steps, fc.constantFrom(1, 3, 10_000), (config, all, batchesMax) => {
       const run = new LogRun(config)
       const known: (Unread | null)[] = Array.from({ length: READERS }, () => null)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LOG_CONFIG_DEFAULTS, type Log, RecordCounts } from '../../src/index.ts'
 import { makeMarker } from '../batches.ts'
@@ -7,10 +7,10 @@ import { LOG_CONFIGS, LOG_STEPS, LogRun } from './log-run.ts'
 
 const READERS = 3
 
-test('the record count matches a linear search, in one call and in several', () => {
+test('the record count matches a linear search, in one call and in several', async () => {
   const reads = fc.record({ reader: fc.nat(READERS - 1), to: fc.nat(10_000) })
   const steps = fc.array(fc.tuple(LOG_STEPS, fc.option(reads)), { minLength: 1, maxLength: 60, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(LOG_CONFIGS, steps, fc.constantFrom(1, 3, 10_000), (config, all, batchesMax) => {
       const run = new LogRun(config)
       let counts = new RecordCounts()

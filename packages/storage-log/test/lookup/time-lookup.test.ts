@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { makeBatch, recompressed } from '../batches.ts'
 import { append, CLIENT, newDisk, openLog } from '../helpers.ts'
@@ -26,8 +26,8 @@ const batches = fc.array(
   { minLength: 1, maxLength: 60 }
 )
 
-test('lookups by time agree with a search through all records, before and after a restart and DeleteRecords', () => {
-  fc.assert(
+test('lookups by time agree with a search through all records, before and after a restart and DeleteRecords', async () => {
+  await fc.assert(
     fc.property(batches, fc.nat(300), (specs, deleted) => {
       const disk = newDisk()
       let { log } = openLog(disk)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { type Log, OpenFiles } from '../../src/index.ts'
@@ -85,8 +85,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constantFrom('caches' as const, 'restart' as const, 'kill' as const) }) }
 )
 
-test('aborted transactions are found whatever happens to the index files', () => {
-  fc.assert(
+test('aborted transactions are found whatever happens to the index files', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 80 }), steps => {
       const disk = newDisk()
       let { log } = openLog(disk)

@@ -24,4 +24,4 @@ const seed = values.seed === undefined ? Date.now() % 2 ** 31 : Number(values.se
 if (!(Number.isSafeInteger(runs) && runs > 0 && Number.isSafeInteger(seed) && steps >= 5)) {
   exitWithUsage(USAGE)
 }
-process.exitCode = modelRuns({ runs, seed, steps, ...(values.path === undefined ? {} : { path: values.path }) })
+process.exitCode = await modelRuns({ runs, seed, steps, ...(values.path === undefined ? {} : { path: values.path }) })

@@ -1,5 +1,5 @@
 // Runs the model-based test with many seeds, and shortens a failing run to its essential steps.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { printLine } from '../../../../tools/script-options.ts'
 import { run } from './runner.ts'
 import { runs as anyRun, type Run } from './step.ts'
@@ -14,12 +14,21 @@ export interface ModelOptions {
 }
 
 /** Returns the shortest failing run found and how to reproduce it, or null if all runs pass. */
-export function findFailure({ runs, seed, steps, path }: ModelOptions): { report: string; run: Run } | null {
-  const parameters = { numRuns: runs, seed, ...(path === undefined ? {} : { path }) }
-  const details = fc.check(
+export async function findFailure(options: ModelOptions): Promise<{ report: string; run: Run } | null> {
+  const { runs, seed, steps, path } = options
+  const completion = Promise.withResolvers<fc.RunDetails<[Run]>>()
+  await fc.assert(
     fc.property(anyRun(steps), what => run(what)),
-    parameters
+    {
+      numRuns: runs,
+      seed,
+      ...(path !== undefined && { path }),
+      // The default plugin would throw on a failure.
+      noDefaultPlugins: true,
+      plugins: [() => ({ onAllRunsComplete: completion.resolve })]
+    }
   )
+  const details = await completion.promise
   if (!details.failed || details.counterexample === null) return null
   const [failing] = details.counterexample
   const cause = details.errorInstance instanceof Error ? details.errorInstance.message : String(details.errorInstance)
@@ -34,10 +43,10 @@ export function findFailure({ runs, seed, steps, path }: ModelOptions): { report
 }
 
 /** Returns the exit code. */
-export function modelRuns(options: ModelOptions): number {
+export async function modelRuns(options: ModelOptions): Promise<number> {
   printLine(`seed ${options.seed}`)
   const startedMs = performance.now()
-  const failure = findFailure(options)
+  const failure = await findFailure(options)
   const seconds = (performance.now() - startedMs) / 1000
   if (failure !== null) printLine(failure.report)
   printLine(

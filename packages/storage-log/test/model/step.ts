@@ -1,6 +1,6 @@
 // Defines the random steps of the model-based test, such as append, truncate, compact and crash.
 import type { CodecName } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { LogConfig } from '../../src/index.ts'
 
 export interface RecordStep {

@@ -1,5 +1,5 @@
 import { crc32c } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { IdleProducers } from '../../src/producer/idle-producers.ts'
 import { ProducerEntry } from '../../src/producer/producer-entry.ts'
@@ -27,14 +27,14 @@ function fieldsOf(entry: ProducerEntry | undefined) {
   return JSON.stringify([entry, batches])
 }
 
-test('idle producers behave like a map, lose no field, and leave earlier pages unchanged', () => {
+test('idle producers behave like a map, lose no field, and leave earlier pages unchanged', async () => {
   const id = fc.nat(600).map(count => count * 1e9 + count)
   const step = fc.record({
     added: fc.uniqueArray(id, { maxLength: 200, size: 'max' }),
     taken: fc.array(id),
     expiredMs: fc.integer({ min: -10, max: 10 })
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), steps => {
       const [idle, model] = [new IdleProducers(), new Set<number>()]
       const expected = () => [...model].sort((a, b) => a - b).map(each => fieldsOf(entryOf(each)))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AppendError, type Log } from '../../src/index.ts'
 import { ProducerEntry } from '../../src/producer/producer-entry.ts'
@@ -92,14 +92,14 @@ test('sequences before a gap or before the first known batch are not duplicates'
   expect(outcome(state, { producerEpoch: 1, baseSequence: 40 })).toBe('OUT_OF_ORDER_SEQUENCE_NUMBER')
 })
 
-test('a snapshot restores everything, and any corruption of it is noticed', () => {
+test('a snapshot restores everything, and any corruption of it is noticed', async () => {
   const producer = fc.record({
     producerId: fc.nat(2 ** 40),
     epoch: fc.integer({ min: 0, max: 32_000 }),
     batches: fc.integer({ min: 0, max: 9 }),
     txnFirstOffset: fc.constantFrom(-1, 3)
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(producer, { selector: p => p.producerId, maxLength: 8 }), fc.nat(), (producers, at) => {
       const state = new ProducerState()
       state.restore(

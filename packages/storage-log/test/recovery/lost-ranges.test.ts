@@ -1,5 +1,5 @@
 import { readWhole, replaceWhole } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { checkLog, findLastBatch, type Log, LogCorrupt, type LogOptions, SILENT_LOG_REPORTER } from '../../src/index.ts'
@@ -117,7 +117,7 @@ describe('lostRanges', () => {
     }
   })
 
-  test('every missing record is listed or the log does not open, and an intact log lists nothing', () => {
+  test('every missing record is listed or the log does not open, and an intact log lists nothing', async () => {
     const corruption = fc.record({ segment: fc.nat(), keptBytes: fc.oneof(fc.constantFrom(-1, 0), fc.nat(2000)) })
     const flags = { isCompacted: fc.boolean(), hasIndexes: fc.boolean(), cleanStart: fc.boolean() }
     const property = fc.property(fc.record(flags), fc.option(corruption), (is, harm) => {
@@ -144,7 +144,7 @@ describe('lostRanges', () => {
         expect(findLastBatch(disk, DIRECTORY)?.endOffset).toBe((after.at(-1) ?? 0) + 1)
       }
     })
-    fc.assert(property, { numRuns: 300 })
+    await fc.assert(property, { numRuns: 300 })
   })
 })
 
@@ -153,7 +153,7 @@ function storedOffsets(disk: MemoryDisk): number[] {
   return basesOf(disk).flatMap(base => {
     const bytes = readWhole(disk, segmentPath(base))
     const offsets: number[] = []
-    for (let at = 0; at + 12 <= bytes.length; ) {
+    for (let at = 0; at + 12 <= bytes.length;) {
       const end = at + 12 + bytes.readInt32BE(at + 8)
       if (end <= bytes.length) offsets.push(Number(bytes.readBigInt64BE(at)))
       at = end

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { logFileName } from '../../src/file-names.ts'
 import { planRecovery, type RecoveryInput } from '../../src/recovery/recovery-plan.ts'
@@ -28,9 +28,9 @@ test.each<[string, Partial<RecoveryInput>, Partial<ReturnType<typeof planRecover
   expect(plan(input)).toMatchObject(expected)
 })
 
-test('never deletes a segment that holds an offset at or above the log start, and keeps every index of a kept segment', () => {
+test('never deletes a segment that holds an offset at or above the log start, and keeps every index of a kept segment', async () => {
   const bases = fc.uniqueArray(fc.nat(1000), { minLength: 1, maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(bases, fc.nat(1200), (list, logStartOffset) => {
       const sorted = list.toSorted((a, b) => a - b)
       const names = list.flatMap(base => (['log', 'index', 'timeindex'] as const).map(kind => logFileName(base, kind)))

@@ -1,5 +1,5 @@
 import { readWhole } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { MemoryDisk } from '../../../testkit/src/memory-disk.ts'
 import { AppendError, LogCorrupt, SILENT_LOG_REPORTER, type TornTail } from '../../src/index.ts'
@@ -212,7 +212,7 @@ test('with syncsLater the tail is fsynced after open, and durableEndOffset exclu
 test('a power loss keeps what was durable and any prefix of the rest, and invents nothing', async () => {
   const step = fc.record({ records: fc.integer({ min: 1, max: 4 }), sync: fc.boolean(), valueBytes: fc.nat(300) })
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 40 }), fc.nat(5000), async (steps, keep) => {
+    fc.property(fc.array(step, { minLength: 1, maxLength: 40 }), fc.nat(5000), async (steps, keep) => {
       const disk = newDisk()
       const { log } = openLog(disk)
       for (const [tag, { records, sync, valueBytes }] of steps.entries()) {
@@ -233,13 +233,13 @@ test('a power loss keeps what was durable and any prefix of the rest, and invent
   )
 })
 
-test('deleted or corrupt index files change no result', () => {
+test('deleted or corrupt index files change no result', async () => {
   const corruption = fc.array(
     fc.record({ file: fc.nat(50), kind: fc.constantFrom('delete', 'flip', 'cut', 'zero'), at: fc.nat(4000) }),
     { minLength: 1, maxLength: 6 }
   )
   const timestamps = fc.array(fc.integer({ min: 0, max: 300 }), { minLength: 40, maxLength: 60 })
-  fc.assert(
+  await fc.assert(
     fc.property(timestamps, corruption, (times, damages) => {
       const disk = newDisk()
       const { log } = openLog(disk)

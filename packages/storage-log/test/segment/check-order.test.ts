@@ -1,5 +1,5 @@
 import { type Disk, withFile } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LogCorrupt, SILENT_LOG_REPORTER } from '../../src/index.ts'
 import { append, DIRECTORY, newDisk, openLog } from '../helpers.ts'
@@ -44,7 +44,7 @@ const corruptBatch = fc.record({
   seeks: fc.boolean()
 })
 
-test('a reader gets an error instead of skipping a batch with a corrupt base offset', () => {
+test('a reader gets an error instead of skipping a batch with a corrupt base offset', async () => {
   const check = fc.property(corruptBatch, ({ index, shift, keepsIndex, bytesMax, bytesAtOnce, seeks }) => {
     const { disk, positions } = closedLog()
     // The last append went to the second segment.
@@ -62,10 +62,10 @@ test('a reader gets an error instead of skipping a batch with a corrupt base off
     expect(() => read(offset)).toThrow(LogCorrupt)
     expect(isReported).toBe(true)
   })
-  fc.assert(check, { seed: 1, numRuns: 300 })
+  await fc.assert(check, { seed: 1, numRuns: 300 })
 })
 
-test('a timestamp lookup fails at a corrupt base offset, and leaves the segment readable', () => {
+test('a timestamp lookup fails at a corrupt base offset, and leaves the segment readable', async () => {
   const check = fc.property(corruptBatch, fc.nat(), ({ index, shift }, start) => {
     const { disk, positions } = closedLog()
     const corruptIndex = 3 + (index % (positions.length - 4))
@@ -82,7 +82,7 @@ test('a timestamp lookup fails at a corrupt base offset, and leaves the segment 
     if (fromOffset > 0) return
     expect(log.read({ fromOffset, untilOffset: 3, bytesMax: 1, minOneBatch: true }).nextOffset).toBe(3)
   })
-  fc.assert(check, { seed: 1, numRuns: 300 })
+  await fc.assert(check, { seed: 1, numRuns: 300 })
 })
 
 test.each([8, 30])(
@@ -106,7 +106,7 @@ test.each([8, 30])(
   }
 )
 
-test('a timestamp lookup skips no record if a rebuilt index points to a base offset below the log start', () => {
+test('a timestamp lookup skips no record if a rebuilt index points to a base offset below the log start', async () => {
   const check = fc.property(fc.nat(), fc.nat(), fc.nat(), (index, start, wrong) => {
     const { disk, positions } = closedLog()
     const corruptIndex = 3 + (index % (positions.length - 4))
@@ -121,5 +121,5 @@ test('a timestamp lookup skips no record if a rebuilt index points to a base off
       if (!(error instanceof LogCorrupt)) throw error
     }
   })
-  fc.assert(check, { seed: 1, numRuns: 300 })
+  await fc.assert(check, { seed: 1, numRuns: 300 })
 })

@@ -1,5 +1,5 @@
 import { BufferPool } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { RecordsGone } from '../../src/errors.ts'
 import { OpenFiles, type ReadResult } from '../../src/index.ts'
@@ -24,7 +24,7 @@ function taken({ late, buffer }: ReadResult): Buffer {
   return Buffer.concat(pieces)
 }
 
-test('a deferred read returns the same bytes as an immediate one, from active and inactive segments', () => {
+test('a deferred read returns the same bytes as an immediate one, from active and inactive segments', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 90 }), { minLength: 1, maxLength: 40 })
   const bounds = fc.record({
     from: fc.nat(200),
@@ -33,7 +33,7 @@ test('a deferred read returns the same bytes as an immediate one, from active an
     bytesAtOnce: fc.integer({ min: 0, max: 200 * KIB }),
     minOneBatch: fc.boolean()
   })
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.array(bounds, { minLength: 1, maxLength: 10 }), (kibibytes, reads) => {
       const { log, buffers } = filled(kibibytes)
       for (const { from, until, bytesAtOnce, ...rest } of reads) {

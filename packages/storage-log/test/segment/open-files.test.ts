@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AppendError, type Log, OpenFiles } from '../../src/index.ts'
 import type { OpenFile } from '../../src/segment/open-files.ts'
@@ -34,8 +34,8 @@ class Held implements OpenFile {
   }
 }
 
-test('the least recently used files are closed, and only as many as are too many', () => {
-  fc.assert(
+test('the least recently used files are closed, and only as many as are too many', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 5 }), fc.array(fc.nat(9), { maxLength: 60 }), (max, uses) => {
       const files = new OpenFiles(max)
       const all = Array.from({ length: 10 }, () => new Held(files, () => true))

@@ -1,5 +1,5 @@
 import { BufferPool } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { OffsetOutOfRange } from '../../src/index.ts'
 import { makeBatch } from '../batches.ts'
@@ -47,7 +47,7 @@ function expected(stored: readonly Stored[], fromOffset: number, rule: Bounds): 
   return Buffer.concat(parts)
 }
 
-test('any bounds give the batches that the rule gives, up to the end of a segment', () => {
+test('any bounds give the batches that the rule gives, up to the end of a segment', async () => {
   const counts = fc.array(fc.integer({ min: 1, max: 6 }), { minLength: 1, maxLength: 60 })
   const bounds = fc.record({
     from: fc.nat(200),
@@ -55,7 +55,7 @@ test('any bounds give the batches that the rule gives, up to the end of a segmen
     bytesMax: fc.integer({ min: 0, max: 3000 }),
     minOneBatch: fc.boolean()
   })
-  fc.assert(
+  await fc.assert(
     fc.property(counts, fc.array(bounds, { minLength: 1, maxLength: 20 }), (sizes, reads) => {
       const { stored, opened } = filled(sizes)
       const { log } = opened

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LogDirectory, OpenFiles, TailCache } from '../../src/index.ts'
 import { SegmentFile } from '../../src/segment/segment-file.ts'
@@ -11,7 +11,7 @@ const anyStep = fc.record({
   distance: fc.nat(30)
 })
 
-test('files that share a tail cache read what is on the disk', () => {
+test('files that share a tail cache read what is on the disk', async () => {
   const property = fc.property(fc.integer({ min: 30, max: 400 }), fc.array(anyStep, { size: '+1' }), (bytes, steps) => {
     const disk = newDisk()
     const shared = { disk, openFiles: new OpenFiles(2, new TailCache(bytes)), onEvicted() {}, onSyncNeeded() {} }
@@ -31,7 +31,7 @@ test('files that share a tail cache read what is on the disk', () => {
       for (const each of files) expectSameTail(each, distance + 1)
     }
   })
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })
 
 function expectSameTail(file: SegmentFile, length: number): void {

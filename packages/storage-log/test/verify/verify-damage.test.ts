@@ -1,5 +1,5 @@
 import { crc32c, type Disk, readWhole } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { splitChecksumLine } from '../../src/directory/checkpoints.ts'
 import { logFileName, withChecksumLine } from '../../src/index.ts'
@@ -49,7 +49,7 @@ describe('one flipped bit', () => {
     'is found wherever it is in %s',
     async ending => {
       await fc.assert(
-        fc.asyncProperty(fc.nat(), fc.double({ min: 0, max: 0.999999, noNaN: true }), async (which, share) => {
+        fc.property(fc.nat(), fc.double({ min: 0, max: 0.999999, noNaN: true }), async (which, share) => {
           const { disk } = storedLog('clean')
           const paths = pathsOf(disk, ending)
           const path = paths[which % paths.length] as string
@@ -65,7 +65,7 @@ describe('one flipped bit', () => {
 
   it('is found in a time index', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(), fc.double({ min: 0, max: 0.999999, noNaN: true }), async (which, share) => {
+      fc.property(fc.nat(), fc.double({ min: 0, max: 0.999999, noNaN: true }), async (which, share) => {
         const { disk } = storedLog('clean')
         const paths = pathsOf(disk, '.timeindex')
         flipBit(disk, paths[which % paths.length] as string, share)
@@ -77,7 +77,7 @@ describe('one flipped bit', () => {
 
   it('is found in an offset index, or leads to no other batch', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(), fc.double({ min: 0, max: 0.999999, noNaN: true }), async (which, share) => {
+      fc.property(fc.nat(), fc.double({ min: 0, max: 0.999999, noNaN: true }), async (which, share) => {
         const { disk } = storedLog('clean')
         const paths = pathsOf(disk, '.index')
         const path = paths[which % paths.length] as string
@@ -90,7 +90,7 @@ describe('one flipped bit', () => {
 
   it('below the recovery point is corruption also after an unclean shutdown', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(), fc.double({ min: 0, max: 0.999999, noNaN: true }), async (which, share) => {
+      fc.property(fc.nat(), fc.double({ min: 0, max: 0.999999, noNaN: true }), async (which, share) => {
         const { disk } = storedLog('clean')
         disk.unlink('/data/.kafka_cleanshutdown')
         const paths = pathsOf(disk, '.log')

@@ -1,9 +1,9 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type ChaosFault, checkSchedule, FAULTS_PER_API_MAX, scheduleOf } from '../../src/chaos/schedule.ts'
 
-test('a seed yields one valid schedule, with fewer faults per API than a client has retries', () => {
-  fc.assert(
+test('a seed yields one valid schedule, with fewer faults per API than a client has retries', async () => {
+  await fc.assert(
     fc.property(fc.nat(2 ** 32 - 1), seed => {
       const schedule = scheduleOf(seed)
       expect(scheduleOf(seed)).toEqual(schedule)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { shrink } from '../../src/chaos/shrink.ts'
 import { SeededPrng } from '../../src/seeded-prng.ts'
@@ -14,7 +14,7 @@ function hasAll(faults: readonly number[], needed: readonly number[]): boolean {
 
 test('leaves exactly the faults that the failure needs', async () => {
   await fc.assert(
-    fc.asyncProperty(cases, async ({ all, needed }) => {
+    fc.property(cases, async ({ all, needed }) => {
       const attempt = async (faults: readonly number[]) => (hasAll(faults, needed) ? faults : null)
       expect(await shrink(all, { attempt, hasBudget: () => true })).toEqual({ faults: needed, isMinimal: true })
     })
@@ -46,7 +46,7 @@ test('drops the faults that a failing run did not reach', async () => {
 
 test('stops when the budget is spent, with a list that has failed', async () => {
   await fc.assert(
-    fc.asyncProperty(cases, fc.nat(5), async ({ all, needed }, budget) => {
+    fc.property(cases, fc.nat(5), async ({ all, needed }, budget) => {
       let runs = 0
       const attempt = async (faults: readonly number[]) => {
         runs++

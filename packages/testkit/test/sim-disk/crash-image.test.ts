@@ -1,5 +1,5 @@
 import { type Disk, readWhole, replaceWhole } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { MemoryDisk } from '../../src/memory-disk.ts'
 import { SeededPrng } from '../../src/seeded-prng.ts'
@@ -197,14 +197,14 @@ test('every choice can be printed and read again', () => {
   }
 })
 
-test('whatever was synced is in every image; the live disk and the image with everything agree', () => {
+test('whatever was synced is in every image; the live disk and the image with everything agree', async () => {
   const step = fc.record({
     kind: fc.constantFrom('write', 'write', 'write', 'truncate', 'sync', 'rename', 'syncDirectory'),
     at: fc.nat(1500),
     length: fc.nat(1200),
     fill: fc.integer({ min: 97, max: 122 })
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), fc.nat(), (steps, seed) => {
       const disk = new MemoryDisk()
       const trace = disk.record()

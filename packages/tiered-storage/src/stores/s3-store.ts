@@ -76,7 +76,7 @@ class S3Store implements ObjectStore {
   }
 
   async *list(prefix: string): AsyncIterable<StoredObject> {
-    for (let token: string | undefined; ; ) {
+    for (let token: string | undefined; ;) {
       const xml = await this.#listPage(prefix, token === undefined ? {} : { 'continuation-token': token })
       // Skip the empty objects that web consoles create as folder markers.
       yield* this.#objectsIn(xml).filter(({ key }) => isKey(key))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { canonicalStoreUrl } from '../../src/open-store.ts'
 import { bucketAddress } from '../../src/stores/s3-config.ts'
@@ -35,10 +35,10 @@ test.each([
   expect(() => canonicalStoreUrl(url)).not.toThrow('hun')
 })
 
-test("options survive in a store's URL in any order, and do not change its canonical form", () => {
+test("options survive in a store's URL in any order, and do not change its canonical form", async () => {
   const place = ['endpoint=http://host', 'region=r']
   const options = ['profile=old', 'addressing=path', 'sse=aws:kms&sse-kms-key-id=alias/a&sse-bucket-key=true']
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray([...place, ...options]), given => {
       const urlOf = (parts: string[]) =>
         `s3://bucket/a?${parts.filter(part => given.includes(part)).join('&')}`.replace(/\?$/, '')

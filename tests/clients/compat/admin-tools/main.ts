@@ -16,7 +16,7 @@ import { runWorkload } from './workload.ts'
 const USAGE = `usage: npm run test:long admin-tools -- [--verbose] [--keep]
 
 Starts three brokers each of StreamBus and Apache Kafka 4.4, runs the same commands against both, and fails on any
-difference that is not listed. Then runs verify-log on Kafka's log directories. Needs Java 17, and either Maven or the
+difference that is not listed. Then runs verify-log on Kafka's log directories. Needs Java 25, and either Maven or the
 libraries of Kafka 4.4 in STREAMBUS_KAFKA_CLASSPATH.
 
   --verbose  print the output of every command, and the known differences

@@ -48,7 +48,7 @@ export async function openKafkaJsAdmin(bootstrap: string): Promise<GroupAdmin> {
 export async function openPlatformaticAdmin(bootstrap: string): Promise<GroupAdmin> {
   const admin = new Admin({ clientId: 'compat', bootstrapBrokers: [bootstrap], retries: 3, retryDelay: 200 })
   return {
-    name: '@platformatic/kafka 2.12.1',
+    name: '@platformatic/kafka 2.20.0',
     list: async () => [...(await admin.listGroups()).keys()],
     async describe(group) {
       const found = (await admin.describeGroups({ groups: [group] })).get(group)

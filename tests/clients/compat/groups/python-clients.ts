@@ -5,7 +5,7 @@ import path from 'node:path'
 import { withLock } from '../../../support/installed.ts'
 import { run } from '../run.ts'
 
-const PACKAGES = ['kafka-python==3.0.12', 'confluent-kafka==2.16.1'] as const
+const PACKAGES = ['kafka-python==3.0.13', 'confluent-kafka==2.16.2'] as const
 const IMPORTS = 'import kafka, confluent_kafka'
 const INSTALL_MS_MAX = 110_000
 

@@ -59,7 +59,7 @@ export const findJava = (protocol: GroupProtocol): FindGroupClient => {
       command: ['java', '-Xmx256m', '-XX:TieredStopAtLevel=1', '-cp', classpath, script('Members.java')],
       protocol,
       abilities: ['static', 'staticLeave', 'cooperative', 'commit', 'commitAsync', 'committed', 'metadata', 'seek'],
-      reason: 'java 17 or newer is not on the PATH'
+      reason: 'java 25 or newer is not on the PATH'
     })
   }
 }

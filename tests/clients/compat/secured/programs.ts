@@ -52,7 +52,7 @@ async function compile(): Promise<string | null> {
   if ((await run('go', ['version'])).code !== 0) return null
   compiledIn = tempDir('franz-go')
   const home = compiledIn.path
-  writeFileSync(path.join(home, 'go.mod'), 'module streambus.test/secured\n\ngo 1.26\n')
+  writeFileSync(path.join(home, 'go.mod'), 'module streambus.test/secured\n\ngo 1.27\n')
   cpSync(path.join(CLIENTS, 'secured.go'), path.join(home, 'main.go'))
   await runOk('go', ['-C', home, 'get', FRANZ_GO], { timeoutMs: TIMEOUT_MS })
   await runOk('go', ['-C', home, 'build', '-mod=mod', '-o', 'secured', '.'], { timeoutMs: TIMEOUT_MS })

@@ -1,13 +1,13 @@
 // Compares the stored keys of REST v2's JSON format with Jackson, which Confluent's proxy and Strimzi's bridge use.
 import assert from 'node:assert/strict'
 import path from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { javaCommand } from '../../../support/client-commands.ts'
 import { runOk } from '../../compat/run.ts'
 import { readPages } from '../gateway-client.ts'
 import { type Stage, startBroker } from '../stage.ts'
 
-const JACKSON = 'com.fasterxml.jackson.core:jackson-databind:2.22.1'
+const JACKSON = 'com.fasterxml.jackson.core:jackson-databind:2.23.1'
 const KEY_COUNT = 20_000
 
 const character = fc.oneof(
@@ -35,7 +35,7 @@ const { source } = fc.letrec<{ source: string }>(tie => ({
 export async function jsonKeys(stage: Stage): Promise<void> {
   const command = await javaCommand(path.join(import.meta.dirname, 'programs/JsonKeys.java'), [JACKSON])
   if (typeof command === 'string') assert.fail(command)
-  const keys = fc.sample(source, { seed: stage.seed, numRuns: KEY_COUNT })
+  const keys = await fc.sample(source, { seed: stage.seed, numRuns: KEY_COUNT })
   const output = await runOk(command[0] as string, command.slice(1), { input: keys.join('\n') })
   const expected = output.toString().split('\n')
   const { httpUrl } = await startBroker(stage, { keys: { partitions: 1 } })

@@ -108,11 +108,11 @@ class Link {
   #begin(): void {
     const wire = new WireConnection(this.#tally, FRAME_BYTES_MAX)
     this.#wire = wire
-    this.#client.on('data', chunk => {
+    this.#client.on('data', (chunk: Buffer) => {
       wire.clientSent(chunk)
       forward(chunk, this.#client, this.#broker)
     })
-    this.#broker.on('data', chunk => {
+    this.#broker.on('data', (chunk: Buffer) => {
       wire.brokerSent(chunk)
       // Responses to a disconnected client are counted, but not forwarded.
       if (!this.#client.destroyed && this.#client.writable) forward(chunk, this.#broker, this.#client)

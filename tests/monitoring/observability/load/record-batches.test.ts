@@ -1,5 +1,5 @@
 import { CODEC_NAMES, RecordBatchBuilder } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readBatches, sumOf } from './record-batches.ts'
 
@@ -16,8 +16,8 @@ const described = fc.record({
   baseOffset: fc.nat()
 })
 
-test('reads the fields that the batches were built with, and skips an incomplete batch', () => {
-  fc.assert(
+test('reads the fields that the batches were built with, and skips an incomplete batch', async () => {
+  await fc.assert(
     fc.property(fc.array(described, { maxLength: 4 }), fc.nat(60), (all, tailBytes) => {
       const batches = all.map(({ codec, records, producer, baseOffset }) => {
         const builder = new RecordBatchBuilder()

@@ -24,7 +24,7 @@ export interface Batch {
 /** Ignores an incomplete batch at the end of the buffer. */
 export function readBatches(buffer: Buffer): readonly Batch[] {
   const batches: Batch[] = []
-  for (let at = 0; at + HEADER_BYTES <= buffer.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= buffer.length;) {
     const bytes = buffer.readInt32BE(at + LENGTH_AT) + LOG_OVERHEAD
     if (bytes < HEADER_BYTES || at + bytes > buffer.length) break
     const producerId = buffer.readBigInt64BE(at + PRODUCER_ID_AT)

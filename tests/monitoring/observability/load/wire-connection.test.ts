@@ -15,7 +15,7 @@ import {
   produceApi
 } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { rebalancesOf } from './group-tally.ts'
 import { WireConnection } from './wire-connection.ts'
@@ -78,10 +78,10 @@ const GZIP = batch(3, { codec: 'gzip' })
 const PLAIN = batch(2)
 const SEQUENCED = batch(1, { producerId: 7, producerEpoch: 0, baseSequence: 0 })
 
-test('produce requests, however their bytes are split', () => {
+test('produce requests, however their bytes are split', async () => {
   const exchanges = [produce(GZIP, -1), produce(PLAIN, 1), produce(PLAIN, 0), produce(PLAIN, 1, 10)]
   exchanges.push(produce(SEQUENCED, -1), produce(SEQUENCED, -1))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 400 }), pieceBytes => {
       const { tally, connection } = replay(exchanges, pieceBytes)
       connection.ended('client')

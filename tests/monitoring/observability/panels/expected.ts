@@ -42,7 +42,7 @@ export function allPanels(dashboards: readonly Dashboard[]): Set<string> {
 export function recordingsThatRead(rules: readonly Recording[], metrics: readonly string[]): Set<string> {
   const missingSeries = new Set(metrics.flatMap(metric => [...seriesOf(metric)]))
   const found = new Set<Recording>()
-  for (let before = -1; before !== found.size; ) {
+  for (let before = -1; before !== found.size;) {
     before = found.size
     for (const rule of rules) if (reads(rule.expr, missingSeries)) found.add(rule)
     // A name that several rules record is missing only if all of them are affected.

@@ -67,7 +67,7 @@ export function networkSteps(scene: Scene): Step[] {
 /** Writes faster than the followers acknowledge, so that each push stream has several batches in flight. */
 async function writeSteadily({ cluster, plan, workload, ledger, count }: Scene, durationMs: number): Promise<void> {
   count('steady writes')
-  for (const endMs = cluster.nowMs + durationMs; cluster.nowMs < endMs; ) {
+  for (const endMs = cluster.nowMs + durationMs; cluster.nowMs < endMs;) {
     workload.append(ledger, 1)
     await cluster.sleep(plan.diskMsMax > 5 ? 4 : 8)
   }

@@ -58,7 +58,7 @@ export interface DerElement {
 /** Splits `bytes` into consecutive DER values. The input must already have been validated by OpenSSL. */
 export function elementsOf(bytes: Buffer): DerElement[] {
   const elements: DerElement[] = []
-  for (let position = 0; position < bytes.length; ) {
+  for (let position = 0; position < bytes.length;) {
     const lengthByte = bytes[position + 1] as number
     const digits = lengthByte < 0x80 ? 0 : lengthByte & 0x7f
     const contentStart = position + 2 + digits

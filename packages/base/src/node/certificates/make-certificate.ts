@@ -82,7 +82,7 @@ export function makeCertificate(options: CertificateOptions): KeyAndCertificate 
   )
   const certificate = sequence(tbsCertificate, algorithm, bits(sign(hash, tbsCertificate, signingKey)))
   return {
-    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }),
     certificate: new X509Certificate(certificate).toString()
   }
 }

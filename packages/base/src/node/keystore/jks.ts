@@ -66,7 +66,7 @@ function decryptKey(encryptedPrivateKeyInfo: Buffer, password: string): string {
   if (!sha1(passwordBytes, key).equals(data.subarray(-DIGEST_BYTES))) {
     throw new KeystoreError('has a private key that cannot be decrypted: check ssl.key.password')
   }
-  return createPrivateKey({ key, format: 'der', type: 'pkcs8' }).export({ type: 'pkcs8', format: 'pem' }).toString()
+  return createPrivateKey({ key, format: 'der', type: 'pkcs8' }).export({ type: 'pkcs8', format: 'pem' })
 }
 
 function utf16(text: string): Buffer {

@@ -26,7 +26,7 @@ export function readPkcs12(bytes: Buffer, password: string): Keystore {
     trustAnchors: [...trustedCertificates, ...pairs.map(({ leaf }) => leaf)].map(String),
     keyEntry() {
       if (firstPair === undefined) return null
-      const key = firstPair.key.export({ type: 'pkcs8', format: 'pem' }).toString()
+      const key = firstPair.key.export({ type: 'pkcs8', format: 'pem' })
       return { key, chain: chainOf(firstPair.leaf, certificates).map(String) }
     }
   }

@@ -61,7 +61,7 @@ export class QueueTransfer {
    * of `write` for the records that the section must have, or null to end.
    */
   async replace(id: SectionId, step: (shard: GroupShard, write: Write) => GroupResult<boolean> | null): Promise<void> {
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       isDone = await this.#runtime.execute(id.groupId, shard => {
         return step(shard, records => replaceSection(shard, id, records, this.#writeBytesMax())) ?? respond(true)
       })

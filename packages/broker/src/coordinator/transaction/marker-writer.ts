@@ -105,7 +105,7 @@ export class MarkerWriter {
   }
 
   async #writeTo(target: MarkerPartition, marker: EndMarker, isCurrent: () => boolean): Promise<void> {
-    for (let currentMarker = marker; ; ) {
+    for (let currentMarker = marker; ;) {
       const result = await this.#attemptOnLeader(target, currentMarker)
       if (result === 'done' || (typeof result === 'number' && !isCurrent())) return
       if (typeof result === 'number') {

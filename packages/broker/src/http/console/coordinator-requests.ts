@@ -75,7 +75,7 @@ export async function markRetriedJobs(
   span: JobSpan
 ): Promise<void> {
   const { topic } = broker.coordinators.groups
-  for (let next: number | null = span.fromOffset; next !== null && topic.partitionCount > 0; ) {
+  for (let next: number | null = span.fromOffset; next !== null && topic.partitionCount > 0;) {
     const rest: JobSpan = { ...span, fromOffset: next }
     const locate = coordinatorOf(topic, queue.groupId)
     const { outcome } = await sendToBroker(broker.data, locate, call => call('markRetriedJobs', [queue, rest]))

@@ -89,7 +89,7 @@ export class SourceQueues {
   async #readGroup(connection: Connection, groupId: string): Promise<SourceSection[]> {
     const known = new Map(this.latest.get(groupId)?.map(({ digest, bytes }) => [digest, bytes]))
     const sections: SourceSection[] = []
-    for (let cursor: string | null = ''; cursor !== null; ) {
+    for (let cursor: string | null = ''; cursor !== null;) {
       const request: Message<typeof exportQueueStateApi.request> = { groupId, cursor, knownDigests: [...known.keys()] }
       const response = await connection.send(exportQueueStateApi, request)
       check(`queues of group ${groupId}`, response)

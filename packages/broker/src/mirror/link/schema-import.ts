@@ -179,7 +179,7 @@ async function listVersions(
 ): Promise<Map<string, ListedVersion>> {
   const versions = new Map<string, ListedVersion>()
   // The loop ends with a page that adds nothing, because a registry may lower or ignore the limit.
-  for (let offset = 0, count = -1; versions.size > count; ) {
+  for (let offset = 0, count = -1; versions.size > count;) {
     count = versions.size
     const query = `deleted=${withDeleted}&subjectPrefix=${prefix}&offset=${offset}&limit=${PAGE_SIZE}`
     const page = registryBody<ListedVersion[]>(await registry('GET', `/schemas?${query}`))

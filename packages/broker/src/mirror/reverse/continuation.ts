@@ -67,7 +67,7 @@ async function mayHaveMarker(
   { data }: MirrorContext,
   { fromOffset, untilOffset, ...name }: { topic: string; partition: number; fromOffset: number; untilOffset: number }
 ): Promise<boolean> {
-  for (let offset = fromOffset, bytes = 0; offset < untilOffset; ) {
+  for (let offset = fromOffset, bytes = 0; offset < untilOffset;) {
     const { batches, nextOffset } = await data.reader.read({ ...name, fromOffset: offset, isReadCommitted: false })
     const buffer = Buffer.from(batches.buffer, batches.byteOffset, batches.length)
     let hasMarker = false

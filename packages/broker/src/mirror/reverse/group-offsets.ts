@@ -52,7 +52,7 @@ async function lowerGroup(
   groupId: string,
   endsById: ReadonlyMap<string, readonly number[]>
 ): Promise<string | null> {
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     const error = await coordinators.groups.runtime.execute<string | null>(groupId, (shard, nowMs) => {
       const group = shard.find(groupId)
       // A delayed request must not change the offsets of a topic that is no longer demoted.

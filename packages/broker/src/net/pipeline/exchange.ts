@@ -4,14 +4,7 @@ import type { Session } from '../../security/session.ts'
 
 /** The errors for which a connection is closed without a response. */
 export type NetworkErrorReason =
-  | 'reset'
-  | 'frame-size'
-  | 'malformed'
-  | 'unsupported'
-  | 'timeout'
-  | 'write'
-  | 'memory'
-  | 'tls'
+  'reset' | 'frame-size' | 'malformed' | 'unsupported' | 'timeout' | 'write' | 'memory' | 'tls'
 
 /** The reasons for closing a connection that do not count as network errors. */
 export type NormalCloseReason = 'policy' | 'client' | 'idle' | 'shutdown'

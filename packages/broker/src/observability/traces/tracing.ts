@@ -90,10 +90,10 @@ function statusOf(error: Error | null): number | undefined {
  */
 export const TRACING_PACKAGES: Readonly<Record<string, string>> = {
   '@opentelemetry/api': '1.10.0',
-  '@opentelemetry/otlp-exporter-base': '0.301.0',
-  '@opentelemetry/otlp-transformer': '0.301.0',
-  '@opentelemetry/resources': '3.1.0',
-  '@opentelemetry/sdk-trace': '3.1.0'
+  '@opentelemetry/otlp-exporter-base': '0.303.0',
+  '@opentelemetry/otlp-transformer': '0.303.0',
+  '@opentelemetry/resources': '3.2.0',
+  '@opentelemetry/sdk-trace': '3.2.0'
 }
 
 /** Turns a missing OpenTelemetry package into installation instructions. Returns any other error unchanged. */

@@ -257,7 +257,7 @@ export class LocalBacklogs {
     // Local retention may have deleted the start of the range since its offsets were read.
     if (replica.remote !== null && range.endOffset - offsetLag < logStartOffset) return offsetLag
     let records = offsetLag
-    for (let remainingMs = Math.min(COUNT_BUDGET_MS, budget.leftMs); remainingMs > 0; ) {
+    for (let remainingMs = Math.min(COUNT_BUDGET_MS, budget.leftMs); remainingMs > 0;) {
       const startedMs = clock.monotonicMs()
       const count = replica.countRecords(range.endOffset - offsetLag, range.endOffset, withAborted)
       const tookMs = clock.monotonicMs() - startedMs

@@ -130,7 +130,7 @@ class ScrubPass {
       this.#cursor = { index, stepCount: this.stepCount }
       const { log } = replica
       const checks = log.checkAll(STEP_BYTES)
-      for (let isDone = false; !isDone && !replica.isClosed && !replica.isSoleReplica && replica.log === log; ) {
+      for (let isDone = false; !isDone && !replica.isClosed && !replica.isSoleReplica && replica.log === log;) {
         // A read from a stalled disk would block the event loop.
         if (replica.directory.isStalled) {
           yield 0

@@ -86,7 +86,7 @@ export function usersOfJaas(text: string): ReadonlyMap<string, string> | JaasPro
 
 function tokenize(text: string, wordPattern: RegExp = WORD): readonly Token[] | JaasProblem {
   const tokens: Token[] = []
-  for (let rest = text.replace(SPACE_AND_COMMENTS, ''); rest !== ''; ) {
+  for (let rest = text.replace(SPACE_AND_COMMENTS, ''); rest !== '';) {
     const quotedMatch = QUOTED_STRING.exec(rest)
     const word = wordPattern.exec(rest)
     const [tokenText] = quotedMatch ?? word ?? /^[=;{}]/.exec(rest) ?? []

@@ -20,12 +20,7 @@ export interface SaslServer {
 }
 
 export type FailureReason =
-  | 'bad_credentials'
-  | 'unknown_user'
-  | 'expired'
-  | 'invalid_token'
-  | 'unsupported'
-  | 'malformed'
+  'bad_credentials' | 'unknown_user' | 'expired' | 'invalid_token' | 'unsupported' | 'malformed'
 
 /** The message is only for the broker's log, because clients must not learn whether a user exists. */
 export class AuthenticationError extends Error {

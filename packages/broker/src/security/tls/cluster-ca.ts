@@ -36,7 +36,7 @@ export function readClusterCa(
   }
   const authority = {
     certificate: String(certificate),
-    key: String(privateKey.export({ type: 'pkcs8', format: 'pem' }))
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' })
   }
   try {
     makeCertificate({ commonName: 'trial', authority, fromMs: nowMs, days: 1 })

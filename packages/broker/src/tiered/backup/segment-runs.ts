@@ -44,7 +44,7 @@ export function isInPackedRuns(runs: PackedRuns, segment: PartitionId & { sequen
   const rows = runs.get(topicId)
   if (rows === undefined) return false
   let low = 0
-  for (let high = rows.length / 3; low < high; ) {
+  for (let high = rows.length / 3; low < high;) {
     const middle = (low + high) >>> 1
     if ((rows[3 * middle] as number) < index) low = middle + 1
     else high = middle

@@ -41,7 +41,7 @@ export function locateRange({ log, settings }: Replica, limits: RangeLimits): Fi
 /** Stops at an invalid entry of the leader epoch cache, so that the batches from there on fail their check. */
 function epochsBetween(log: Replica['log'], limits: RangeLimits): FileRange['epochs'] {
   const epochs: FileRange['epochs'][number][] = []
-  for (let offset = limits.fromOffset; offset < limits.untilOffset; ) {
+  for (let offset = limits.fromOffset; offset < limits.untilOffset;) {
     const epoch = log.epochOf(offset)
     const { endOffset } = log.endOffsetForEpoch(epoch)
     if (epoch > limits.leaderEpoch || endOffset <= offset) break

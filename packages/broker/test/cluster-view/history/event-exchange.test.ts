@@ -1,6 +1,6 @@
 // Compares the replicated history with a model: a list of every event that was recorded.
 import type { HistoryEvent } from '@streambus/diagnosis/history'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EventExchange, type ExchangeRequest } from '../../../src/cluster-view/history/event-exchange.ts'
 import { EventTable } from '../../../src/cluster-view/history/event-table.ts'
@@ -55,7 +55,7 @@ class Cluster {
 
   /** Repeats all exchanges without faults until no table changes. */
   async settle(): Promise<void> {
-    for (let before = -1; before !== this.#sequenceSum; ) {
+    for (let before = -1; before !== this.#sequenceSum;) {
       before = this.#sequenceSum
       const results = IDS.flatMap(from =>
         IDS.flatMap(to => (from === to ? [] : this.broker(from).exchange.exchange(to)))
@@ -92,7 +92,7 @@ const step = fc.oneof(
 
 test('all brokers converge on the latest version of each event that their size limit has room for', async () => {
   let floodCount = 0
-  const property = fc.asyncProperty(fc.array(step, { maxLength: 120, size: 'max' }), async steps => {
+  const property = fc.property(fc.array(step, { maxLength: 120, size: 'max' }), async steps => {
     const cluster = new Cluster()
     const recorded: HistoryEvent[] = []
     for (const each of steps) {

@@ -1,5 +1,5 @@
 // A backlog that keeps ageing is a finding whatever the consumers do, and a wait on purpose is none.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Behavior, Scenario } from './scenario.ts'
 
@@ -36,7 +36,7 @@ test('a group that slows down has a finding from the time that its backlog is 60
     slowsBoth: fc.boolean()
   })
   await fc.assert(
-    fc.asyncProperty(slowdowns, async ({ protocol, seconds, secondsPerRecord, slowsBoth, ...behavior }) => {
+    fc.property(slowdowns, async ({ protocol, seconds, secondsPerRecord, slowsBoth, ...behavior }) => {
       const scenario = await started(protocol, seconds, behavior)
       const slow = { ...behavior, processes: [1 / secondsPerRecord, slowsBoth ? 1 / secondsPerRecord : 9] }
       while (scenario.ageSeconds < 60) await scenario.run(1, slow)
@@ -64,7 +64,7 @@ test('a backfill that the group works off is no finding', async () => {
     commitSeconds: fc.constantFrom(1, 5)
   })
   await fc.assert(
-    fc.asyncProperty(backfills, async ({ protocol, seconds, usual, burst, burstSeconds, capacity, commitSeconds }) => {
+    fc.property(backfills, async ({ protocol, seconds, usual, burst, burstSeconds, capacity, commitSeconds }) => {
       const behavior = { produces: [usual, usual], processes: [capacity, capacity], commitSeconds }
       const scenario = await started(protocol, 10, { commitSeconds })
       await scenario.run(seconds, behavior)
@@ -93,7 +93,7 @@ test('the consumer of a retry topic has no finding until it stops processing its
     everySeconds: fc.oneof(fc.constant(1), between(2, 90))
   })
   await fc.assert(
-    fc.asyncProperty(retries, async ({ protocol, delaySeconds, everySeconds }) => {
+    fc.property(retries, async ({ protocol, delaySeconds, everySeconds }) => {
       const scenario = await started(protocol, 0, {}, 'mail-retry')
       const count = Math.ceil((3 * delaySeconds + 160) / everySeconds) + 1
       await runSparse(scenario, count, everySeconds, { delaySeconds })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   type CommitSample,
@@ -48,9 +48,9 @@ const commit = fc.record({
   lag: fc.oneof({ weight: 5, arbitrary: fc.nat(6) }, { weight: 1, arbitrary: fc.constant(null) })
 })
 
-test('the status matches a literal transcription of the rules', () => {
+test('the status matches a literal transcription of the rules', async () => {
   const seen = new Set<LagStatus>()
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(commit, { maxLength: 8 }),
       fc.array(fc.nat(20), { maxLength: 4 }),

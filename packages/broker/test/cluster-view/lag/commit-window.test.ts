@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { CommitSample } from '../../../src/cluster-view/lag/burrow.ts'
 import { CommitWindow, WINDOW_WIDTH_MS } from '../../../src/cluster-view/lag/commit-window.ts'
@@ -8,8 +8,8 @@ const commits = fc.array(
   { maxLength: 40 }
 )
 
-test('a window holds the last commits; a commit within the minimum distance replaces the previous one', () => {
-  fc.assert(
+test('a window holds the last commits; a commit within the minimum distance replaces the previous one', async () => {
+  await fc.assert(
     fc.property(commits, fc.integer({ min: 1, max: 6 }), fc.nat(20), (all, commitsMax, minDistanceMs) => {
       const window = new CommitWindow({ commitsMax, minDistanceMs })
       const list: CommitSample[] = []
@@ -29,8 +29,8 @@ test('a window holds the last commits; a commit within the minimum distance repl
   )
 })
 
-test('a full default window spans a minute, however often the group commits', () => {
-  fc.assert(
+test('a full default window spans a minute, however often the group commits', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 10, max: 30_000 }), fc.nat(1_000), (everyMs, jitterMs) => {
       const window = new CommitWindow()
       for (let i = 0; i * everyMs < 400_000; i++) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { CommitWindows } from '../../../src/cluster-view/lag/commit-window.ts'
 
@@ -12,8 +12,8 @@ const steps = fc.array(
   { maxLength: 60 }
 )
 
-test('each group and partition has its own window, up to the limit', () => {
-  fc.assert(
+test('each group and partition has its own window, up to the limit', async () => {
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 0, max: 6 }), (all, windowsMax) => {
       const windows = new CommitWindows({ windowsMax, window: { commitsMax: 3, minDistanceMs: 0 } })
       let list: { name: string; group: string; offsets: number[] }[] = []

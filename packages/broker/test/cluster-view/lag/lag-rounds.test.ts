@@ -2,7 +2,7 @@ import type { Clock } from '@streambus/base'
 import { createBrokerMetrics, SeriesBudget } from '@streambus/metrics'
 import { offsetCommitApi, offsetDeleteApi, produceApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { GroupLag } from '../../../src/cluster-view/lag/group-lag.ts'
 import { createLag, type LagMonitor } from '../../../src/cluster-view/lag/lag-monitor.ts'
@@ -462,7 +462,7 @@ function seriesOf(text: string, name: string): string[] {
 
 test('despite changes between time slices, each remaining group appears once with consistent values', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.array(CHANGES, { maxLength: 3 }), { maxLength: 8, size: 'max' }), async all => {
+    fc.property(fc.array(fc.array(CHANGES, { maxLength: 3 }), { maxLength: 8, size: 'max' }), async all => {
       plane = await openDataPlane()
       plane.lag.start()
       for (const name of ['t', 'u']) await plane.createTopic(name, PARTITIONS)

@@ -1,7 +1,7 @@
 import { transactionFindings } from '@streambus/diagnosis'
 import { offsetCommitApi } from '@streambus/protocol'
 import { RecordBatchBuilder } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, expect, test } from 'vitest'
 import type { TransactionView } from '../../../src/cluster-view/broker-view.ts'
 import { longTransactions } from '../../../src/cluster-view/lag/transaction-activity.ts'
@@ -152,7 +152,7 @@ test('the lag is the number of records that the group will receive if the open t
       expect((await lagAfter(0))[0]).toBe(wanted)
     }
   }
-  await fc.assert(fc.asyncProperty(fc.array(STEPS, { minLength: 10, maxLength: 40 }), run), { numRuns: 30 })
+  await fc.assert(fc.property(fc.array(STEPS, { minLength: 10, maxLength: 40 }), run), { numRuns: 30 })
 })
 
 test('records behind a trailing marker are lag, also when no time is left to read the log', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type LagSample, LagSamples, trendOf } from '../../../src/cluster-view/lag/trend.ts'
 
@@ -15,9 +15,9 @@ test('the slope of a line is exact, even with epoch timestamps', () => {
   expect(trendOf(line(0, 20))).toEqual({ recordsPerSecond: 0, direction: 'steady' })
 })
 
-test('the slope minimizes the squared error', () => {
+test('the slope minimizes the squared error', async () => {
   const sample = fc.record({ timeMs: fc.nat(10_000), lag: fc.nat(1000) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(sample, { maxLength: 12 }), samples => {
       const trend = trendOf(samples)
       if (new Set(samples.map(({ timeMs }) => timeMs)).size < 2) {
@@ -52,8 +52,8 @@ test('with few samples, a slope within the standard error is steady', () => {
   expect(of(0, 10, 100)).toBe('growing')
 })
 
-test('two samples are on a line, however large the numbers are', () => {
-  fc.assert(
+test('two samples are on a line, however large the numbers are', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: 1, max: 1e9, noNaN: true }), fc.integer({ min: 1, max: 1e6 }), (lag, ms) => {
       const startMs = 1_700_000_000_123
       const samples = [
@@ -77,8 +77,8 @@ test('a change of less than one record is steady, and two samples suffice for a 
   expect(two(3)).toEqual({ recordsPerSecond: -1, direction: 'shrinking' })
 })
 
-test('the samples are the last ones, oldest first', () => {
-  fc.assert(
+test('the samples are the last ones, oldest first', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(100), { maxLength: 20 }), fc.integer({ min: 2, max: 6 }), (lags, max) => {
       const ring = new LagSamples(max)
       const all = lags.map((lag, timeMs) => ({ timeMs, lag }))

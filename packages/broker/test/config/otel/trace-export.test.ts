@@ -1,5 +1,5 @@
 import { makeCertificate } from '@streambus/base/certificates'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
 
@@ -186,7 +186,7 @@ test('in any environment, each variable has an effect or is named in a note, and
     ([name, value]) => [name, fc.constantFrom(value, value, 'pa55word')] as const
   )
   const environments = fc.record(Object.fromEntries(values), { requiredKeys: [] })
-  const property = fc.asyncProperty(fc.constantFrom('', 'env', 'https://c'), environments, async (endpoint, drawn) => {
+  const property = fc.property(fc.constantFrom('', 'env', 'https://c'), environments, async (endpoint, drawn) => {
     const environment = drawn as Texts
     const { traceExport, ratio, notes } = await load(endpoint, environment)
     expect(notes.join()).not.toContain('pa55word')

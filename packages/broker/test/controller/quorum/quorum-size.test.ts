@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { nextVoter, targetVoterCount, voterToDemote } from '../../../src/controller/quorum/quorum-size.ts'
 
@@ -91,9 +91,9 @@ test('in any order of decommissioning, the remaining brokers keep a majority and
   }
 })
 
-test('in whatever order brokers join, voters settle, and with three racks the quorum survives the loss of any', () => {
+test('in whatever order brokers join, voters settle, and with three racks the quorum survives the loss of any', async () => {
   const rack = fc.constantFrom('a', 'a', 'b', 'c', 'd', null)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(rack, { minLength: 1, maxLength: 9 }), fc.nat(), (racks, leaderChoice) => {
       let voters = [0]
       let learners: number[] = []

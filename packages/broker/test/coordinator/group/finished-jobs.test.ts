@@ -1,7 +1,7 @@
 import { type FateRange, fateRange } from '@streambus/protocol'
 import type { FateRecord } from '@streambus/protocol/group-records'
 import { ORIGIN_HEADER, RecordBatchBuilder, type RecordInput, readRecords } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Ledgers } from '../../../src/coordinator/group/fates/ledgers.ts'
 import { DeadJobs, type DeadJobsOptions } from '../../../src/coordinator/group/finished-jobs/dead-jobs.ts'
@@ -97,7 +97,7 @@ test.for([
   expect(ledger.deadCount).toBe(unlisted)
 })
 
-test('selections in steps have each job with a selected outcome once, newest first', () => {
+test('selections in steps have each job with a selected outcome once, newest first', async () => {
   const states = fc.array(fc.constantFrom('completed', 'dead', 'waiting'), { maxLength: 60 })
   const property = fc.property(
     states,
@@ -128,7 +128,7 @@ test('selections in steps have each job with a selected outcome once, newest fir
         shard.share.store.replayPage({ ...ID, slot, value: { bytes } } as never)
       }
       const found: [number, string][] = []
-      for (let toOffset = 1e9; toOffset > 0; ) {
+      for (let toOffset = 1e9; toOffset > 0;) {
         const query = { outcomes: new Set(selected), span: [0, toOffset], countMax, logStartOffset: 0 } as const
         const { jobs, lowOffset } = selectFinished(shard, ID, query)
         found.unshift(...jobs.map(({ offset, outcome }): [number, string] => [offset, outcome]).reverse())
@@ -137,5 +137,5 @@ test('selections in steps have each job with a selected outcome once, newest fir
       expect(found).toEqual(offsetsIn(selected).map(offset => [offset, all[offset]]))
     }
   )
-  fc.assert(property)
+  await fc.assert(property)
 })

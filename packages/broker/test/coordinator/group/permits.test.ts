@@ -1,12 +1,12 @@
 // Compares the rate limit of share groups with a list of every permit.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { grantPermits, type PermitGrant } from '../../../src/coordinator/group/share/permits.ts'
 
 const at = (nowMs: number) => ({ nowMs, ageOf: (atMs: number) => nowMs - atMs, storesWindows: true })
 const upTo = (max: number) => fc.integer({ min: 1, max })
 
-test('no window exceeds the limit, and a permit is withheld for at most a 64th of the window', () => {
+test('no window exceeds the limit, and a permit is withheld for at most a 64th of the window', async () => {
   const requests = fc.array(fc.tuple(fc.nat(40), upTo(5)), { maxLength: 300, size: 'max' })
   const property = fc.property(upTo(400), upTo(3000), requests, (limit, windowMs, steps) => {
     const permitTimes: number[] = []
@@ -23,7 +23,7 @@ test('no window exceeds the limit, and a permit is withheld for at most a 64th o
     }
     return true
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 test('a clock that steps back stops the queue for one window', () => {
@@ -33,7 +33,7 @@ test('a clock that steps back stops the queue for one window', () => {
   expect([5999, 6000].map(nowMs => grantPermits(grants ?? [], request, at(nowMs)).count)).toEqual([0, 1])
 })
 
-test("each limit holds for its workers' permits, whatever the other limits are", () => {
+test("each limit holds for its workers' permits, whatever the other limits are", async () => {
   const limits = fc.array(fc.record({ limit: upTo(30), windowMs: upTo(3000) }), { minLength: 2, maxLength: 12 })
   const requests = fc.array(fc.tuple(fc.nat(40), upTo(5), fc.nat()), { maxLength: 300, size: 'max' })
   const property = fc.property(limits, requests, (workers, steps) => {
@@ -51,7 +51,7 @@ test("each limit holds for its workers' permits, whatever the other limits are",
     }
     return true
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 test('the stored state is bounded although every request has another window', () => {

@@ -1,7 +1,7 @@
 // An import replaces a share partition's state in several writes, and a crash may end it after any of them.
 import { ZERO_UUID } from '@streambus/protocol'
 import { decodeSection, encodeSection, importedProgress, type QueueRecord } from '@streambus/protocol/group-records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { replaceSection, sectionRecords } from '../../../src/coordinator/group/queue-sections.ts'
 import {
@@ -36,7 +36,7 @@ const states = fc
     return { offsets, bytes: encodeSection([...pages, importedProgress(ID, progress)]) }
   })
 
-test('after every write, no unfinished job counts as finished and no pages overlap; the last one gives the wanted state', () => {
+test('after every write, no unfinished job counts as finished and no pages overlap; the last one gives the wanted state', async () => {
   const property = fc.property(states, states, fc.integer({ min: 1, max: 600 }), (before, wanted, bytesMax) => {
     const store = new ShareStateStore()
     const shard = { share: { store, creation: () => [] }, ledgers: { deletion: () => [] } } as never
@@ -62,5 +62,5 @@ test('after every write, no unfinished job counts as finished and no pages overl
     }
     expect(encodeSection(sectionRecords(shard, ID))).toEqual(wanted.bytes)
   })
-  fc.assert(property, { numRuns: 500 })
+  await fc.assert(property, { numRuns: 500 })
 })

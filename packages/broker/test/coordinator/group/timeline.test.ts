@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type GroupEvent, GroupTimelines, type TimelineEvent } from '../../../src/coordinator/group/timeline.ts'
 
@@ -9,12 +9,12 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ group: fc.constantFrom('a', 'b', 'c'), forget: fc.constant(true) }) }
 )
 
-test('the newest events are kept, per group and in total', () => {
+test('the newest events are kept, per group and in total', async () => {
   const limits = fc.record({
     eventsPerGroup: fc.integer({ min: 1, max: 6 }),
     eventsMax: fc.integer({ min: 1, max: 12 })
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), limits, (steps, { eventsPerGroup, eventsMax }) => {
       const timelines = new GroupTimelines({ eventsPerGroup, eventsMax })
       let list: { group: string; event: TimelineEvent }[] = []

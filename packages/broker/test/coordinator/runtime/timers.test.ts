@@ -1,5 +1,5 @@
 import { ManualClock } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Timers } from '../../../src/coordinator/runtime/timers.ts'
 
@@ -9,8 +9,8 @@ const step = fc.oneof(
   fc.record({ do: fc.constant('pass' as const), ms: fc.nat(60) })
 )
 
-test('each timer fires once, when its last delay is over, unless it was cancelled', () => {
-  fc.assert(
+test('each timer fires once, when its last delay is over, unless it was cancelled', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), steps => {
       const clock = new ManualClock()
       const timers = new Timers(clock)

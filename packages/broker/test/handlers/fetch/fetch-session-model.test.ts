@@ -1,5 +1,5 @@
 // The model of a session is the sessionless fetch: both must leave a consumer with the same records and offsets.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type DataPlane, valuesIn } from '../../data-plane.ts'
 import {
@@ -111,7 +111,7 @@ function withoutRecords(partition: PartitionResult | undefined): PartitionResult
 
 test('a consumer in a session sees what a sessionless one sees', async () => {
   const steps = fc.array(step, { minLength: 20, maxLength: 60 })
-  const property = fc.asyncProperty(fc.constantFrom(12, 17), fc.nat(1), steps, async (version, isolationLevel, all) => {
+  const property = fc.property(fc.constantFrom(12, 17), fc.nat(1), steps, async (version, isolationLevel, all) => {
     const plane = await openWith(INDEXES.length)
     const run = new Run(plane, version, isolationLevel)
     for (const [at, each] of all.entries()) await run.take(each, all[at + 1] ?? each)

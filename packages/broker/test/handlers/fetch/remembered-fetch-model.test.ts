@@ -1,6 +1,6 @@
 // The model of a remembered request is the same request on a new connection: both get the same response at once.
 import { deleteTopicsApi } from '@streambus/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { PartitionReads } from '../../../src/handlers/fetch/partition-reads.ts'
 import { NO_LIMITS } from '../../../src/replica/bounds/limits.ts'
@@ -169,7 +169,7 @@ test('a connection with a remembered request gets the responses of a new connect
   const reads = vi.spyOn(PartitionReads.prototype, 'read')
   let responseCount = 0
   const steps = fc.array(step, { minLength: 20, maxLength: 40 })
-  const property = fc.asyncProperty(fc.nat(1), steps, async (isolationLevel, all) => {
+  const property = fc.property(fc.nat(1), steps, async (isolationLevel, all) => {
     const denied = new Set<string>()
     const access = {
       ...OPEN_ACCESS,

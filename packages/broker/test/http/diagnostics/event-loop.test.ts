@@ -1,5 +1,5 @@
 import { ManualClock } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { watchEventLoop } from '../../../src/http/diagnostics.ts'
 
@@ -7,7 +7,7 @@ test('measures how late ticks are, and leaves no timer', async () => {
   // Each step advances the clock at once, like a blocked event loop, so the pending timer fires late.
   const steps = fc.array(fc.integer({ min: 10, max: 500 }), { minLength: 1, maxLength: 100 })
   await fc.assert(
-    fc.asyncProperty(steps, async advances => {
+    fc.property(steps, async advances => {
       const clock = new SteppingClock()
       const over = new AbortController()
       const watching = watchEventLoop(clock, 60_000, over.signal)

@@ -1,9 +1,9 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { DiagnosticsLock } from '../../../src/http/diagnostics.ts'
 
-test('admits one holder at a time, and a second release does not affect the next holder', () => {
-  fc.assert(
+test('admits one holder at a time, and a second release does not affect the next holder', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat({ max: 9 }), { maxLength: 100 }), steps => {
       const lock = new DiagnosticsLock()
       const exits: { readonly name: string; readonly release: () => void }[] = []

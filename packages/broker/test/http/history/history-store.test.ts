@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { GROUPS_MAX, HistoryStore } from '../../../src/http/history/history-store.ts'
 import { HOUR_MS, MINUTE_MS } from '../../../src/http/history/hour-block.ts'
@@ -14,7 +14,7 @@ test('lag reads back as a plain list would, through restarts and clock steps, wi
     restarts: fc.boolean()
   })
   return fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 60 }), fc.constantFrom(1, 5, 20), async (steps, minutes) => {
+    fc.property(fc.array(step, { maxLength: 60 }), fc.constantFrom(1, 5, 20), async (steps, minutes) => {
       const backend = new MemoryBackend()
       let store = new HistoryStore(await backend.open())
       const model = new Map<number, number | null>()

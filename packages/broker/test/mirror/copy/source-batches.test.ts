@@ -1,5 +1,5 @@
 import { asRecordBatches, RecordBatchBuilder, stampOffsetAndEpoch } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { legacyMessages } from '../../../../../tests/sim/kit/legacy-messages.ts'
 import { fillerBefore, isContradiction, selectBatches } from '../../../src/mirror/copy/source-batches.ts'
@@ -13,9 +13,9 @@ function batchAt(offset: number, epoch = 0, value = 'a'): Buffer {
   return batch
 }
 
-test('a response of any length yields its whole new batches, with their gaps and epochs', () => {
+test('a response of any length yields its whole new batches, with their gaps and epochs', async () => {
   const steps = fc.array(fc.tuple(fc.constantFrom(1, 1, 1, 3), fc.nat(1)), { maxLength: 10 })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.nat(700), fc.nat(4), (increments, length, logEndOffset) => {
       let [offset, epoch] = [-1, 0]
       const log = increments.map(([offsets, epochs]) => [(offset += offsets), (epoch += epochs)] as const)

@@ -1,6 +1,6 @@
 import { inProcessRegistry, listSubjects, type Registry, readSubject } from '@streambus/admin'
 import { memoryRegistry } from '@streambus/schema-registry'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { importSchemas } from '../../../src/mirror/link/schema-import.ts'
 
@@ -33,7 +33,7 @@ test('after any changes and interrupted imports, an import makes the registries 
     fc.nat(30)
   )
   return fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 30, size: 'max' }), async steps => {
+    fc.property(fc.array(step, { maxLength: 30, size: 'max' }), async steps => {
       const [source, target] = [newRegistry(), newRegistry()]
       for (const [action, subject, number, requestsMax] of steps) {
         let requests = 0

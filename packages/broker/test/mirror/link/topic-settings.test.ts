@@ -1,6 +1,6 @@
 import type { Configs } from '@streambus/admin'
 import { KEEP_JOBS_SETTING } from '@streambus/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
 import { RECORD_SETTINGS } from '../../../src/config/mirrored-settings.ts'
@@ -64,7 +64,7 @@ test('any settings of the source yield valid settings, with the same retention o
   const broker = { ...(await loadConfig({ flags: {} })).values, 'remote.storage.url': 'file:///store' }
   const names = fc.constantFrom(...RECORD_SETTINGS, ...TOPIC_SETTING_NAMES.filter(name => /^(remote|local)/.test(name)))
   const values = fc.constantFrom('-3', '-1', '0', '5', '900', `${UNLIMITED}0`, 'true', 'compact', 'delete', 'none', '')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(names, values), { minLength: 20, maxLength: 40 }), entries => {
       const source = own(entries)
       const { configs } = copiedSettings(source, broker, 7)

@@ -1,5 +1,5 @@
 import { fetchApi, heartbeatApi } from '@streambus/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { mergeClients, visibleClients } from '../../../src/cluster-view/clients-view.ts'
 import { ACCOUNTS_MAX } from '../../../src/observability/clients/accounts.ts'
@@ -41,9 +41,9 @@ test('rates are summed over the brokers, and a client expires after it has disco
   expect(cluster.clock.timerCount).toBe(0)
 })
 
-test('each request and connection counts once, whenever scrapes and intervals occur', () => {
+test('each request and connection counts once, whenever scrapes and intervals occur', async () => {
   const steps = fc.array(fc.constantFrom('a', 'b', 'c', 'scrape', 'wait'), { minLength: 30, maxLength: 50 })
-  fc.assert(
+  await fc.assert(
     fc.property(steps, actions => {
       const cluster = new AccountedCluster()
       const connection = cluster.open('a')

@@ -1,7 +1,7 @@
 // The general symptoms: requests that keep failing, requests that have become slow, and brokers that are not reached.
 import { clientFindings, explainError } from '@streambus/diagnosis'
 import { addJobsApi, apis, type ErrorName, Errors } from '@streambus/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { LateCommit } from '../../../src/replica/leadership.ts'
 import { AccountedCluster, batchOf, close, exchange, fail, taking, times } from './accounted-cluster.ts'
@@ -25,9 +25,9 @@ const WORK_APIS = [
 const findingsOf = (cluster: AccountedCluster) => clientFindings(cluster.facts())
 
 describe('failing requests', () => {
-  test('any error on any API becomes one finding that names the error, even if the client reconnects', () => {
+  test('any error on any API becomes one finding that names the error, even if the client reconnects', async () => {
     const cases = fc.tuple(fc.constantFrom(...FAILURES), fc.constantFrom(...WORK_APIS), fc.boolean())
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ([error, api, reconnects]) => {
         const cluster = new AccountedCluster()
         cluster.run(40, c => {

@@ -99,13 +99,13 @@ describe('a reminder', () => {
   })
 })
 
-it('every call is either written or counted as suppressed, even beyond the limit of keys', () => {
+it('every call is either written or counted as suppressed, even beyond the limit of keys', async () => {
   const call = fc.record({
     kind: fc.constantFrom('write' as const, 'remind' as const),
     key: fc.nat({ max: 9 }),
     waitMs: fc.constantFrom(0, 0, 0, 0, 0, 0, 0, 300, 40_000)
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(call, { maxLength: 80 }), fc.integer({ min: 1, max: 4 }), (calls, keysMax) => {
       const { clock, lines, counted, repeated, ...by } = setup(keysMax)
       for (const { kind, key, waitMs } of calls) {

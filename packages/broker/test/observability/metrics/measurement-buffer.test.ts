@@ -1,9 +1,9 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { MeasurementBuffer } from '../../../src/observability/metrics/requests.ts'
 
-test('each row is counted once and in order, however many are added between two flushes', () => {
-  fc.assert(
+test('each row is counted once and in order, however many are added between two flushes', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(700), { maxLength: 5 }), lengths => {
       const counted: number[][] = []
       const rows = new MeasurementBuffer(2, (numbers, at) => counted.push([...numbers.subarray(at, at + 2)]))

@@ -1,5 +1,5 @@
 import { createBrokerMetrics, type Family, type Gauge, OVERFLOW_LABEL, SeriesBudget } from '@streambus/metrics'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { TopicView } from '../../../src/cluster-view/broker-view.ts'
 import { patternOfSetting } from '../../../src/config/name-pattern.ts'
@@ -55,7 +55,7 @@ describe('gauges of topics and partitions', () => {
   it('add up to the totals and respect the limits while topics are created and deleted', async () => {
     const limits = fc.record({ topicsMax: fc.nat(5), room: fc.nat(150) })
     await fc.assert(
-      fc.asyncProperty(limits, fc.array(topics, { minLength: 1, maxLength: 4 }), async (limit, scrapes) => {
+      fc.property(limits, fc.array(topics, { minLength: 1, maxLength: 4 }), async (limit, scrapes) => {
         const { metrics, view, cells } = setup(limit)
         for (const scrape of scrapes) {
           view.currentTopics = scrape

@@ -1,5 +1,5 @@
 import { apis, Errors, type FieldSpec } from '@streambus/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { classifyError, compileErrorWalk } from '../../../src/observability/metrics/response-errors.ts'
 
@@ -31,9 +31,9 @@ function searched(value: unknown, isNested: boolean, found: string[]): void {
 describe('compileErrorWalk', () => {
   it.each(Object.values(apis).map(api => [api.name, api] as const))(
     'finds every error code of a %s response',
-    (_name, api) => {
+    async (_name, api) => {
       const walk = compileErrorWalk(api.response.fields)
-      fc.assert(
+      await fc.assert(
         fc.property(valueOf(api.response.fields), response => {
           const [seen, expected]: [string[], string[]] = [[], []]
           walk(response, (code, isNested) => seen.push(`${code} ${isNested}`))

@@ -1,6 +1,6 @@
 import { type BrokerMetrics, createBrokerMetrics, type Family, OVERFLOW_LABEL } from '@streambus/metrics'
 import { Errors } from '@streambus/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { patternOfSetting } from '../../../src/config/name-pattern.ts'
 import { TopicFilter, TopicSlots } from '../../../src/observability/metrics/topic-slots.ts'
@@ -86,8 +86,8 @@ const step = fc.record({
   )
 })
 
-test('topic counters match the model for any order of creations and deletions', () => {
-  fc.assert(
+test('topic counters match the model for any order of creations and deletions', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 4 }), fc.array(step, { maxLength: 60 }), (limit, steps) => {
       const { cells, reporter, choose } = bound(() => limit)
       const model = new Model(limit)

@@ -1,5 +1,5 @@
 import { type BatchOptions, RecordBatchBuilder } from '@streambus/protocol/records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parseTraceparent, producerContext } from '../../../src/observability/traces/trace-context.ts'
 import { RatioSampler } from '../../../src/observability/traces/tracing.ts'
@@ -46,19 +46,19 @@ describe('the context of a batch', () => {
     expect(producerContext(batch(headers))?.traceId).toBe(TRACE_ID)
   })
 
-  test('is null for a missing or invalid header, and for bytes that are not a batch', () => {
+  test('is null for a missing or invalid header, and for bytes that are not a batch', async () => {
     expect(producerContext(batch([]))).toBeNull()
     expect(producerContext(batch([['traceparent', TRACEPARENT]], { codec: 'gzip' }))).toBeNull()
     expect(producerContext(batch([['traceparent', 'x'.repeat(55)]]))).toBeNull()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), bytes => void producerContext(Buffer.from(bytes))),
       { numRuns: 200 }
     )
   })
 })
 
-test('the sampler selects the configured ratio at even intervals', () => {
-  fc.assert(
+test('the sampler selects the configured ratio at even intervals', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: 0, max: 1, noNaN: true }), fc.integer({ min: 1, max: 500 }), (ratio, count) => {
       const sampler = new RatioSampler()
       let taken = 0

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EndOffsetHistory } from '../../../src/partition-access/backlog/offset-history.ts'
 
@@ -45,8 +45,8 @@ function validSamples(samples: readonly Sample[]): Sample[] {
 }
 
 // A backward clock step into an idle period drops all of it, so the bounds may be wider than necessary.
-test('the bounds are exact while the buffer is not full and the clock advances', () => {
-  fc.assert(
+test('the bounds are exact while the buffer is not full and the clock advances', async () => {
+  await fc.assert(
     fc.property(steps, fc.integer({ min: 5, max: 30 }), (all, offset) => {
       const history = new EndOffsetHistory(100)
       const samples = samplesOf(all.map(each => ({ ...each, ms: Math.abs(each.ms) })))
@@ -61,8 +61,8 @@ test('the bounds are exact while the buffer is not full and the clock advances',
   )
 })
 
-test('with a full buffer the bounds widen but stay correct, and the first sample is kept', () => {
-  fc.assert(
+test('with a full buffer the bounds widen but stay correct, and the first sample is kept', async () => {
+  await fc.assert(
     fc.property(steps, fc.nat(200), fc.integer({ min: 4, max: 9 }), (all, offset, samplesMax) => {
       const history = new EndOffsetHistory(samplesMax)
       const samples = samplesOf(all)

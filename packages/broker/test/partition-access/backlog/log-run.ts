@@ -21,7 +21,7 @@ import {
 } from '@streambus/storage-log'
 import { compactLog } from '@streambus/storage-log/compaction'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { SearchablePartition } from '../../../src/partition-access/backlog/unread-ages.ts'
 
 export interface RecordStep {
@@ -257,7 +257,7 @@ export class LogRun {
 function offsetsOf(log: Log): Set<number> {
   const left = new Set<number>()
   const { logEndOffset: untilOffset } = log
-  for (let fromOffset = log.logStartOffset; fromOffset < untilOffset; ) {
+  for (let fromOffset = log.logStartOffset; fromOffset < untilOffset;) {
     const read = log.read({ fromOffset, untilOffset, bytesMax: 10_000, minOneBatch: true })
     const { buffer } = read
     if (buffer === null) break

@@ -1,9 +1,9 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { lagOf } from '../../../src/partition-access/backlog/backlog.ts'
 
-test('the lag is the number of offsets that are left to read; those below the start are lost', () => {
-  fc.assert(
+test('the lag is the number of offsets that are left to read; those below the start are lost', async () => {
+  await fc.assert(
     fc.property(fc.nat(40), fc.nat(40), fc.nat(40), (committedOffset, start, length) => {
       const endOffset = start + length
       const offsets = Array.from({ length: endOffset }, (_, offset) => offset)

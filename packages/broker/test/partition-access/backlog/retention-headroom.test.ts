@@ -1,5 +1,5 @@
 import type { LogConfig, RetainedSegment } from '@streambus/storage-log'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   type HeadroomInput,
@@ -35,8 +35,8 @@ function opened(config: Partial<LogConfig>) {
 
 const gaps = fc.array(fc.nat(3000), { minLength: 1, maxLength: 60 })
 
-test('without writes, the unread record is deleted at the predicted time', () => {
-  fc.assert(
+test('without writes, the unread record is deleted at the predicted time', async () => {
+  await fc.assert(
     fc.property(
       gaps,
       fc.nat(100),
@@ -75,9 +75,9 @@ test('without writes, the unread record is deleted at the predicted time', () =>
   )
 })
 
-test('under a steady load, the record is deleted within one segment of the prediction', () => {
+test('under a steady load, the record is deleted within one segment of the prediction', async () => {
   const retentions = fc.constantFrom<[number, number][]>([60_000, -1], [-1, 6000], [60_000, 6000], [200_000, 9000])
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 100, max: 2000 }), fc.nat(100), retentions, (everyMs, at, [retentionMs, bytes]) => {
       const { run, pass, log, write, retain, headroom } = opened({
         retentionMs,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { lagOf } from '../../../src/partition-access/backlog/backlog.ts'
 import { EndOffsetHistory } from '../../../src/partition-access/backlog/offset-history.ts'
@@ -55,8 +55,8 @@ function play(
   }
 }
 
-test('lag is exact: records by counting offsets, seconds as the age of the oldest record that is unread', () => {
-  fc.assert(
+test('lag is exact: records by counting offsets, seconds as the age of the oldest record that is unread', async () => {
+  await fc.assert(
     fc.property(
       LOG_CONFIGS,
       manySteps(LOG_STEPS.map(withAppendTimestamps)),
@@ -77,8 +77,8 @@ test('lag is exact: records by counting offsets, seconds as the age of the oldes
   )
 })
 
-test('the age follows the timestamp, but stays within the known bounds of the append time', () => {
-  fc.assert(
+test('the age follows the timestamp, but stays within the known bounds of the append time', async () => {
+  await fc.assert(
     fc.property(LOG_CONFIGS, manySteps(LOG_STEPS), (config, all) => {
       const known = new Map<string, { offset: number; afterMs: number; beforeMs: number }>()
       play({ config, entriesMax: 100 }, all, ({ run, step, committedOffset, seconds, group, history }) => {

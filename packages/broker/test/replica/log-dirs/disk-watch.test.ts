@@ -1,7 +1,7 @@
 import { DiskError } from '@streambus/base'
 import { BALLAST_BYTES, LogDirectory } from '@streambus/storage-log'
 import { ManualClock, MemoryDisk } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { DiskWatch, type DiskWatchReporter } from '../../../src/replica/log-dirs/disk-watch.ts'
 import { strictTasks } from '../../strict-tasks.ts'
@@ -325,14 +325,14 @@ describe('the ballast', () => {
   })
 })
 
-test('for any sequence of fsyncs, pauses and free space, the state matches the limits', () => {
+test('for any sequence of fsyncs, pauses and free space, the state matches the limits', async () => {
   const step = fc.record({
     seconds: fc.integer({ min: 1, max: 12 }),
     sync: fc.constantFrom('keep', 'end', 'begin'),
     freezeMs: fc.constantFrom(0, 0, 0, 5_000),
     freeGib: fc.integer({ min: 0, max: 8 })
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 15 }), steps => {
       const { clock, disk, began, a, stateA, stuck } = setup()
       let countedMs = -1

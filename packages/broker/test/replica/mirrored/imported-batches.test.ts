@@ -7,7 +7,7 @@ import {
   readProducerId
 } from '@streambus/protocol/records'
 import { AppendError } from '@streambus/storage-log'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { prepareImport } from '../../../src/replica/mirrored/imported-batches.ts'
 
@@ -26,8 +26,8 @@ test('a new batch gets the local epoch and an imported producer id, which a seco
   expect(prepareImport(Buffer.from(batch), 0, 2)).toEqual(batch)
 })
 
-test('a batch of any size keeps a valid CRC', () => {
-  fc.assert(fc.property(fc.nat(2 ** 21), valueBytes => isIntact(prepareImport(batchAt(0, valueBytes), 0, 0))))
+test('a batch of any size keeps a valid CRC', async () => {
+  await fc.assert(fc.property(fc.nat(2 ** 21), valueBytes => isIntact(prepareImport(batchAt(0, valueBytes), 0, 0))))
 })
 
 test('an incomplete batch and a huge gap are rejected', () => {
@@ -35,7 +35,7 @@ test('an incomplete batch and a huge gap are rejected', () => {
   expect(() => prepareImport(batchAt(2 ** 50), 0, 0)).toThrow(AppendError)
 })
 
-test('a corrupt batch does not get a valid CRC', () => {
+test('a corrupt batch does not get a valid CRC', async () => {
   const positions = fc.integer({ min: CRC_AT, max: batchAt(0).length - 1 })
   const property = fc.property(positions, fc.integer({ min: 1, max: 255 }), (position, mask) => {
     const batch = batchAt(0)
@@ -43,5 +43,5 @@ test('a corrupt batch does not get a valid CRC', () => {
     prepareImport(batch, 0, 0)
     expect(isIntact(batch)).toBe(false)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

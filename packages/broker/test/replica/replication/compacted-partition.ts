@@ -296,7 +296,7 @@ export class CompactedPartition {
 
 function batchesOf({ log }: Replica): Buffer[] {
   const batches: Buffer[] = []
-  for (let fromOffset = log.logStartOffset; fromOffset < log.logEndOffset; ) {
+  for (let fromOffset = log.logStartOffset; fromOffset < log.logEndOffset;) {
     const read = log.read({ fromOffset, untilOffset: log.logEndOffset, bytesMax: 1 << 20, minOneBatch: true })
     if (read.buffer === null) break
     const bytes = Buffer.from(read.buffer)

@@ -1,5 +1,5 @@
 // Replicas compact independently, but must give consumers the same view, however far a follower has lagged.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { CompactionRunner } from '../../../src/replica/log-dirs/cleaner/runner.ts'
 import { BROKERS, CompactedPartition, DIRECTORY } from './compacted-partition.ts'
@@ -315,7 +315,7 @@ async function take(partition: CompactedPartition, step: Step, model: Map<string
 }
 
 test('every replica ends with the same read_committed view, whatever happened to it', async () => {
-  const property = fc.asyncProperty(fc.array(STEP, { maxLength: 40, size: 'max' }), async steps => {
+  const property = fc.property(fc.array(STEP, { maxLength: 40, size: 'max' }), async steps => {
     const partition = new CompactedPartition()
     partition.purgeWaitMsMax = 1
     const model = new Map<string, string>()

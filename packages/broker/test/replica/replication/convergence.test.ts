@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Replica } from '../../../src/replica/replica.ts'
 import { FollowerFetchState } from '../../../src/replica/replication/follower-fetch-state.ts'
@@ -96,5 +96,5 @@ test('planted: a former leader keeps an epoch in which it wrote nothing', async 
 })
 
 test('after any sequence of leaders, all logs converge on that of the last leader', async () => {
-  await fc.assert(fc.asyncProperty(TERMS, expectConvergence))
+  await fc.assert(fc.property(TERMS, expectConvergence))
 })

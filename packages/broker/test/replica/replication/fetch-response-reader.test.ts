@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import { BufferPool } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readInto } from '../../../src/net/acceptor.ts'
 import { FetchResponseReader } from '../../../src/replica/replication/fetch-response-reader.ts'
@@ -14,14 +14,14 @@ function framed(length: number, fill: number): Buffer {
   return frame
 }
 
-test('responses are reassembled from any chunks, stay valid until the next read, and leak no buffer', () => {
+test('responses are reassembled from any chunks, stay valid until the next read, and leak no buffer', async () => {
   const lengths = fc.array(fc.oneof(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: BYTES_MAX })), {
     maxLength: 6
   })
   const cuts = fc.array(fc.oneof(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 70_000 })), {
     minLength: 1
   })
-  fc.assert(
+  await fc.assert(
     fc.property(lengths, cuts, (drawnLengths, drawnCuts) => {
       const pool = new BufferPool(2 ** 24)
       const reader = new FetchResponseReader(pool, BYTES_MAX)

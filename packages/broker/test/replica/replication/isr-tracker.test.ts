@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   type FollowerContact,
@@ -129,7 +129,7 @@ const STEPS: fc.Arbitrary<Step[]> = fc.array(
 
 test('nothing is acknowledged that an ISR member lacks, even if AlterPartition responses are lost', async () => {
   await fc.assert(
-    fc.asyncProperty(STEPS, async steps => {
+    fc.property(STEPS, async steps => {
       const { clock, proposals, inSync, onFetch, membersOf } = setup()
       // The controller's partition state, and each broker's log end offset.
       let decided = rolesOf([1, 2, 3])

@@ -1,7 +1,7 @@
 // The wire format of push replication, and its connection over an injected socket.
 import { Duplex } from 'node:stream'
 import { BufferPool } from '@streambus/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import { readAllInto } from '../../../src/net/acceptor.ts'
 import { PushConnection } from '../../../src/replica/replication/push-connection.ts'
@@ -55,19 +55,19 @@ test.each<[PushMessage, string]>([
   expect(decodeMessage(Buffer.from(hex, 'hex').subarray(4))).toEqual(message)
 })
 
-test('a damaged message is rejected or has only integers', () => {
+test('a damaged message is rejected or has only integers', async () => {
   const property = fc.property(fc.nat(41), fc.nat(255), fc.nat(60), (position, byte, length) => {
     const body = encode(recordsOf(Buffer.from('a'))).subarray(4)
     body[position] = byte
     const values = Object.values(decodeMessage(body.subarray(0, length)) ?? {})
     expect(values.filter(value => typeof value === 'number' && !Number.isSafeInteger(value))).toEqual([])
   })
-  fc.assert(property, { seed: 1, numRuns: 2_000 })
+  await fc.assert(property, { seed: 1, numRuns: 2_000 })
 })
 
 test('batches arrive whole, however the bytes are split', async () => {
   const sizes = fc.array(fc.oneof(fc.nat(50), fc.nat(200_000)), { maxLength: 5 })
-  const property = fc.asyncProperty(sizes, fc.integer({ min: 100, max: 300_000 }), async (lengths, chunkBytes) => {
+  const property = fc.property(sizes, fc.integer({ min: 100, max: 300_000 }), async (lengths, chunkBytes) => {
     const { socket, received } = connect()
     const batches = lengths.map((length, index) => Buffer.alloc(length, `batch ${index}`))
     const bytes = encode(...batches.map(recordsOf))

@@ -7,7 +7,7 @@ import {
   type ResourceType,
   RuleSet
 } from '@streambus/admin/acl'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 
 const PRINCIPALS = ['User:ann', 'User:bob', 'User:root']
@@ -66,8 +66,8 @@ function* requests(): Generator<AuthorizationRequest> {
           for (const name of NAMES) yield { subject: { principal, host }, operation, type, name }
 }
 
-test('matches the reference model for all principals, operations and resources', () => {
-  fc.assert(
+test('matches the reference model for all principals, operations and resources', async () => {
+  await fc.assert(
     fc.property(fc.array(anyRule, { maxLength: 12 }), fc.array(fc.nat(20)), fc.boolean(), (added, removed, isOpen) => {
       const rules = new RuleSet()
       for (const rule of added) rules.add(rule)
@@ -87,8 +87,8 @@ test('matches the reference model for all principals, operations and resources',
   )
 })
 
-test('stores each ACL once, and removes deleted ACLs', () => {
-  fc.assert(
+test('stores each ACL once, and removes deleted ACLs', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(anyRule, fc.boolean()), { maxLength: 30 }), steps => {
       const rules = new RuleSet()
       const expected = new Map<string, AclRule>()
@@ -105,8 +105,8 @@ test('stores each ACL once, and removes deleted ACLs', () => {
   )
 })
 
-test('reports whether an operation is allowed on any resource of a type', () => {
-  fc.assert(
+test('reports whether an operation is allowed on any resource of a type', async () => {
+  await fc.assert(
     fc.property(fc.array(anyRule, { maxLength: 8 }), fc.boolean(), (added, isOpen) => {
       const rules = new RuleSet()
       for (const rule of added) rules.add(rule)

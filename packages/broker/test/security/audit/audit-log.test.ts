@@ -1,6 +1,6 @@
 import { readWhole } from '@streambus/base'
 import { crashChoices, ManualClock, MemoryDisk, TraceReplay } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { AuditLog } from '../../../src/security/audit/audit-log.ts'
 import { verifyAudit } from '../../../src/security/audit/chain.ts'
@@ -33,9 +33,9 @@ function filesOf(disk: MemoryDisk) {
   return ordered.map(name => ({ name, lines: linesOf(disk, `/${name}`) }))
 }
 
-test('the log verifies across restarts and rotations, and any changed byte is detected', () => {
+test('the log verifies across restarts and rotations, and any changed byte is detected', async () => {
   const text = fc.string({ unit: 'binary', maxLength: 60 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(text, { maxLength: 6 }), { maxLength: 5 }), fc.nat(), fc.nat(), (runs, at, flip) => {
       const disk = new MemoryDisk()
       let count = 0

@@ -1,5 +1,5 @@
 import { ManualClock } from '@streambus/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { AuditFields } from '../../../src/security/audit/chain.ts'
 import { EventAggregator } from '../../../src/security/audit/repetitions.ts'
@@ -63,9 +63,9 @@ test('alternating events are summarized in the order of their last occurrence', 
   expect(lines.map(({ name }) => name)).toEqual(['on', 'off', 'off', 'on'])
 })
 
-test('every occurrence is logged or counted, and nothing is retained after a quiet period', () => {
+test('every occurrence is logged or counted, and nothing is retained after a quiet period', async () => {
   const step = fc.record({ host: fc.nat(6), name: fc.nat(6), isUser: fc.boolean(), waitMs: fc.nat(MINUTE_MS) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       const { clock, lines, attempt } = setup({ distinctMax: 4, perGroupMax: 2 })
       for (const { host, name, isUser, waitMs } of steps) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type QuotaEntity, QuotaTable } from '../../../src/security/quota/quota-table.ts'
 import { Quotas, type QuotaType } from '../../../src/security/quota/quotas.ts'
@@ -16,9 +16,9 @@ const PRECEDENCE: readonly QuotaEntity[] = [
   { clientId: null }
 ]
 
-test("quotas apply in Kafka's order of precedence", () => {
+test("quotas apply in Kafka's order of precedence", async () => {
   const some = fc.subarray(PRECEDENCE.map((_, i) => i))
-  fc.assert(
+  await fc.assert(
     fc.property(some, some, (set, removed) => {
       const table = new QuotaTable()
       table.set({ user: 'bob', clientId: 'app' }, 'producer_byte_rate', 100)
@@ -44,9 +44,9 @@ test('clients share a quota unless it is for each of them', () => {
   expect(sharedBy('ann', 'app')).not.toBe(sharedBy('ann', 'other'))
 })
 
-test('a client that obeys the throttle time stays within its quota', () => {
+test('a client that obeys the throttle time stays within its quota', async () => {
   const amounts = fc.array(fc.integer({ min: 1, max: 5_000 }), { minLength: 200, maxLength: 400 })
-  fc.assert(
+  await fc.assert(
     fc.property(amounts, fc.integer({ min: 100, max: 2_000 }), (requests, limit) => {
       const bucket = new TokenBucket(limit, 10, 0)
       let nowMs = 0

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { scram } from '../../../src/security/sasl/scram.ts'
 import { credentialOf, type ScramMechanism, saltPassword } from '../../../src/security/sasl/scram-credential.ts'
@@ -32,7 +32,7 @@ test('only the correct password authenticates', async () => {
   const text = fc.string({ minLength: 1, maxLength: 20, unit: 'grapheme' }).filter(each => each.isWellFormed())
   const mechanisms = fc.constantFrom<ScramMechanism>('SCRAM-SHA-256', 'SCRAM-SHA-512')
   await fc.assert(
-    fc.asyncProperty(text, text, text, mechanisms, async (user, password, other, mechanism) => {
+    fc.property(text, text, text, mechanisms, async (user, password, other, mechanism) => {
       const users = await usersWith(user, password, mechanism)
       const hash = mechanism === 'SCRAM-SHA-256' ? 'sha256' : 'sha512'
       const right = await login(scram(mechanism, users), { user, password, hash })

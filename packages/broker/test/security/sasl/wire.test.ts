@@ -12,7 +12,7 @@ import {
 } from '@streambus/protocol'
 import { ManualClock, startBroker, type TestBroker } from '@streambus/testkit'
 import { Connection } from '@streambus/wire-client'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
 const JAAS = 'org.apache.kafka.common.security.plain.PlainLoginModule required user_ann="secret";'
@@ -37,7 +37,7 @@ async function dial() {
   socket.on('error', () => {})
   let received = Buffer.alloc(0)
   let isOver = false
-  socket.on('data', chunk => {
+  socket.on('data', (chunk: Buffer) => {
     received = Buffer.concat([received, chunk])
   })
   socket.on('close', () => {
@@ -90,7 +90,7 @@ test('any other input before authentication closes the connection, and the broke
     fc.uint8Array({ maxLength: 60 })
   )
   await fc.assert(
-    fc.asyncProperty(frame, async ([key, version, rest]) => {
+    fc.property(frame, async ([key, version, rest]) => {
       const { socket, next } = await dial()
       const head = Buffer.alloc(10)
       head.writeInt16BE(key, 0)

@@ -1,6 +1,6 @@
 import { ManualClock } from '@streambus/testkit'
 import { LEASE_MS, leaseKey } from '@streambus/tiered-storage'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Leases, longLivedCuts } from '../../../src/tiered/backup/kept-cuts.ts'
 
@@ -18,9 +18,9 @@ test('days begin at midnight UTC, and weeks on Monday', () => {
   expect(longLivedCuts(cuts, { daily: 0, weekly: 0 })).toEqual([])
 })
 
-test('deleting the other cuts never changes a later choice, also across outages', () => {
+test('deleting the other cuts never changes a later choice, also across outages', async () => {
   const counts = fc.record({ daily: fc.nat(9), weekly: fc.nat(4) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.nat(30), fc.nat(900)), { minLength: 40 }), counts, (gaps, policy) => {
       const all: { atMs: number }[] = []
       let kept: typeof all = []

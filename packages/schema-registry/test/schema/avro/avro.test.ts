@@ -1,5 +1,5 @@
 import avsc, { type Schema, type Type } from 'avsc'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { avroFormat } from '../../../src/schema/avro/format.ts'
 import { avroPair } from './pairs.ts'
@@ -20,10 +20,10 @@ function record(...fields: unknown[]): object {
 }
 
 describe('compatibility', () => {
-  test('avsc can decode the data of every compatible pair', () => {
+  test('avsc can decode the data of every compatible pair', async () => {
     const decoder = (schema: string): Type => avsc.Type.forSchema(JSON.parse(schema) as Schema, { wrapUnions: true })
     let compatible = 0
-    fc.assert(
+    await fc.assert(
       fc.property(avroPair, ({ reader, writer }) => {
         // The data of a compatible pair must be readable; avsc itself is stricter than the specification in places.
         if (parse(reader).incompatibilities(parse(writer), 'STRICT').length > 0) return

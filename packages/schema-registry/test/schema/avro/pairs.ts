@@ -1,5 +1,5 @@
 // Generates pairs of similar Avro schemas: a writer schema and a reader schema.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 type Side = 'reader' | 'writer'
 type Json = unknown

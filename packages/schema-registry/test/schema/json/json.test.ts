@@ -17,8 +17,8 @@ function rules(old: unknown, fresh: unknown, policy: CompatibilityPolicy = 'STRI
 }
 
 describe('compatibility', () => {
-  test.each([7, 2020] as const)('draft %i: a compatible schema accepts the values of the old schema', draft => {
-    expect(checkJsonPairs(draft, 500)).toBeGreaterThan(50)
+  test.each([7, 2020] as const)('draft %i: a compatible schema accepts the values of the old schema', async draft => {
+    expect(await checkJsonPairs(draft, 500)).toBeGreaterThan(50)
   })
 
   test('a oneOf with a duplicated branch is incompatible with the same anyOf', () => {

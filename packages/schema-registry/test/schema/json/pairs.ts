@@ -1,5 +1,5 @@
 // Generates pairs of similar JSON Schemas: a schema and an edited version of it.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 export type Schema = boolean | { readonly [keyword: string]: unknown }
 

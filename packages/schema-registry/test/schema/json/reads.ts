@@ -1,7 +1,7 @@
 // Checks JSON Schema compatibility with ajv: a value that is valid for the old schema must be valid for the new one.
 import { Ajv } from 'ajv'
 import { Ajv2020 } from 'ajv/dist/2020.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { jsonFormat } from '../../../src/schema/json/format.ts'
 import { type Draft, jsonPair, type Schema } from './pairs.ts'
 
@@ -23,12 +23,12 @@ const value = fc.oneof(
 )
 
 /** Throws on the first pair with a wrong verdict. Returns the number of compatible pairs that differ. */
-export function checkJsonPairs(draft: Draft, numRuns: number): number {
+export async function checkJsonPairs(draft: Draft, numRuns: number): Promise<number> {
   const format = jsonFormat()
   const parse = (schema: Schema): ReturnType<typeof format.parse> =>
     format.parse(JSON.stringify(schema), new Map(), true)
   let compatible = 0
-  fc.assert(
+  await fc.assert(
     fc.property(
       jsonPair(draft),
       fc.array(value, { minLength: VALUES, maxLength: VALUES }),

@@ -1,5 +1,5 @@
 // Generates pairs of similar .proto files: a file and an edited version of it.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 export interface ProtoPair {
   readonly old: string

@@ -13,8 +13,8 @@ function rules(old: string, fresh: string): string[] {
 }
 
 describe('compatibility', () => {
-  test('a compatible schema decodes old messages to the same values', () => {
-    expect(checkProtoPairs(1000)).toBeGreaterThan(100)
+  test('a compatible schema decodes old messages to the same values', async () => {
+    expect(await checkProtoPairs(1000)).toBeGreaterThan(100)
   })
 
   const start = 'syntax = "proto3"; package n;'

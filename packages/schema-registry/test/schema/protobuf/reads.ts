@@ -1,6 +1,6 @@
 // Checks Protobuf compatibility verdicts: protobufjs writes messages with the old file and reads them with the
 // new one.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import protobuf from 'protobufjs'
 import { protobufFormat } from '../../../src/schema/protobuf/format.ts'
 import { type ProtoPair, protoPair } from './pairs.ts'
@@ -9,9 +9,9 @@ import { type ProtoPair, protoPair } from './pairs.ts'
 const DEPTH_MAX = 3
 
 /** Throws on the first pair with a wrong verdict. Returns the number of compatible pairs that differ. */
-export function checkProtoPairs(numRuns: number): number {
+export async function checkProtoPairs(numRuns: number): Promise<number> {
   let compatible = 0
-  fc.assert(
+  await fc.assert(
     fc.property(protoPair, pair => {
       if (pair.old === pair.fresh || !isCompatible(pair)) return
       compatible++

@@ -111,6 +111,6 @@ function watchAssignments(
 
 const [, , bootstrap = '', protocol = 'classic'] = process.argv
 const where = { bootstrap, protocol: protocol as GroupProtocol }
-await serve('@platformatic/kafka 2.12.1', async (options, reporter) =>
+await serve('@platformatic/kafka 2.20.0', async (options, reporter) =>
   PlatformaticMember.join(where, options, reporter)
 )

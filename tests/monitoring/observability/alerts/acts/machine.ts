@@ -61,7 +61,7 @@ async function overload(broker: SpawnedBroker, signal: AbortSignal): Promise<voi
   }
   let burstBytes = 0
   let missingBytes = 0
-  socket.on('data', chunk => {
+  socket.on('data', (chunk: Buffer) => {
     // All responses have the same size, so the first one gives the response bytes of a burst.
     if (burstBytes === 0) missingBytes = burstBytes = BURST_REQUESTS * (4 + chunk.readInt32BE(0))
     for (missingBytes -= chunk.length; missingBytes <= 0; missingBytes += burstBytes) sendBurst()

@@ -74,7 +74,7 @@ interface Extent {
 
 function batchesOf(bytes: Buffer): Extent[] {
   const found: Extent[] = []
-  for (let start = 0; start + 12 <= bytes.length; ) {
+  for (let start = 0; start + 12 <= bytes.length;) {
     const end = start + 12 + bytes.readInt32BE(start + 8)
     if (end > bytes.length || end <= start + 12) break
     found.push({ start, end })

@@ -5,6 +5,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { nodeDisk } from '@streambus/base/node'
+import { readBuffered } from '../../../../../tools/read-buffered.ts'
 import { hasProgram } from '../../../../delivery/stack/files.ts'
 import { configureBrokers } from '../configure.ts'
 import type { Scene } from '../scene.ts'
@@ -49,7 +50,7 @@ async function slowDisk(stage: Stage): Promise<void> {
   const strace = spawn('strace', args, { stdio: ['ignore', 'ignore', 'pipe'] })
   const ended = once(strace, 'exit')
   await Promise.race([ended, sleep(SLOW_MS)])
-  if (strace.exitCode !== null) throw new Error(`strace ended: ${String(strace.stderr.read())}`)
+  if (strace.exitCode !== null) throw new Error(`strace ended: ${String(readBuffered(strace.stderr))}`)
   strace.kill('SIGTERM')
   await ended
   await configureBrokers(stage, { 'log.dir.stall.warn.ms': null })

@@ -131,7 +131,7 @@ async function forEachBatch(
 ): Promise<void> {
   client.forget()
   const starts = await listOffsets(client, topic, { partitions: [partition], timestampMs: EARLIEST })
-  for (let offset = starts.get(partition) ?? 0; ; ) {
+  for (let offset = starts.get(partition) ?? 0; ;) {
     const { records } = await fetchPartition(client, { topic, partition, offset })
     if (records === null || records.length === 0) return
     walkBatches(records, position => {

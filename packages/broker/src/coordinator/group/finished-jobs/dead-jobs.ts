@@ -144,7 +144,7 @@ class SpanResolver {
   async #markNext(fromOffset: number, toOffset: number): Promise<number> {
     const span = { ...this.#span, fromOffset, toOffset }
     const { copies, nextOffset } = await readCopies(this.#options, this.#scope, span)
-    for (let rest: readonly JobCopy[] = copies; rest.length > 0; )
+    for (let rest: readonly JobCopy[] = copies; rest.length > 0;)
       rest = (await this.#edit((edit, ledger) => this.#mark(edit, ledger, rest))) ?? []
     return nextOffset
   }

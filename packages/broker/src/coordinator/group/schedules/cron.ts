@@ -22,7 +22,7 @@ export function parseCron({ cron, timeZone }: Timing): NextOccurrence {
   const nextLocal: NextOccurrence = localMs => expression.nextRun(new Date(localMs))?.getTime() ?? NEVER
   const isFixed = isFixedTime(cron)
   return afterMs => {
-    for (let fromMs = afterMs; fromMs < afterMs + SEARCH_MS_MAX; ) {
+    for (let fromMs = afterMs; fromMs < afterMs + SEARCH_MS_MAX;) {
       const foundMs = nextAcross(offsetChangeNear(timeZone, fromMs), nextLocal, isFixed, fromMs)
       if (foundMs <= fromMs + WINDOW_MS) return foundMs
       // The UTC offset may have changed by then, so search again from shortly before.

@@ -197,7 +197,7 @@ export function decodeOffsets(bytes: Uint8Array, countMax = PAGE_RECORDS_MAX): n
       if (byte < 128) return value
     }
   }
-  for (let offset = 0; position < bytes.length && offsets.length < countMax; ) {
+  for (let offset = 0; position < bytes.length && offsets.length < countMax;) {
     const flags = read()
     offset += read()
     offsets.push(offset)

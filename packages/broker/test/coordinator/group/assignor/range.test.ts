@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { AssignmentSpec } from '../../../../src/coordinator/group/assignor/assignor.ts'
 import { rangeAssignor } from '../../../../src/coordinator/group/assignor/range.ts'
@@ -7,12 +7,12 @@ import { equalSpec, expectValid, member, mixedSpec, owning, reversed } from './s
 const assign = (spec: AssignmentSpec) => rangeAssignor.assign(spec)
 const anySpec = fc.oneof(equalSpec, mixedSpec)
 
-test('every partition goes to exactly one subscriber', () => {
-  fc.assert(fc.property(anySpec, spec => expectValid(spec, assign(spec))))
+test('every partition goes to exactly one subscriber', async () => {
+  await fc.assert(fc.property(anySpec, spec => expectValid(spec, assign(spec))))
 })
 
-test('each topic is shared in ranges that differ by one at most', () => {
-  fc.assert(
+test('each topic is shared in ranges that differ by one at most', async () => {
+  await fc.assert(
     fc.property(anySpec, spec => {
       const assignments = assign(spec)
       for (const [topic, count] of spec.partitionCounts as Map<string, number>) {
@@ -27,8 +27,8 @@ test('each topic is shared in ranges that differ by one at most', () => {
   )
 })
 
-test('it depends neither on the order of members nor on what they own', () => {
-  fc.assert(
+test('it depends neither on the order of members nor on what they own', async () => {
+  await fc.assert(
     fc.property(anySpec, spec => {
       const first = assign(spec)
       expect(assign({ ...owning(spec, first), members: reversed(owning(spec, first).members) })).toEqual(first)
@@ -36,8 +36,8 @@ test('it depends neither on the order of members nor on what they own', () => {
   )
 })
 
-test('topics with equally many partitions are co-partitioned', () => {
-  fc.assert(
+test('topics with equally many partitions are co-partitioned', async () => {
+  await fc.assert(
     fc.property(equalSpec, fc.nat(9), (spec, count) => {
       const assignments = assign({ ...spec, partitionCounts: { get: () => count } })
       for (const assignment of assignments.values()) {

@@ -1,5 +1,5 @@
 // Group members, random subscriptions and checks of assignments, for tests of assignors.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect } from 'vitest'
 import type {
   AssignmentSpec,

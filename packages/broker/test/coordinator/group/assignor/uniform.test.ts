@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { AssignmentSpec, MemberSpec } from '../../../../src/coordinator/group/assignor/assignor.ts'
 import { uniformAssignor } from '../../../../src/coordinator/group/assignor/uniform.ts'
@@ -39,12 +39,12 @@ function squares(loads: readonly number[]): number {
 }
 
 describe('any group', () => {
-  test('gets a valid assignment, whatever its members own', () => {
-    fc.assert(fc.property(fc.oneof(equalSpec, mixedSpec), spec => expectValid(spec, assign(spec))))
+  test('gets a valid assignment, whatever its members own', async () => {
+    await fc.assert(fc.property(fc.oneof(equalSpec, mixedSpec), spec => expectValid(spec, assign(spec))))
   })
 
-  test('does not depend on the order of members, topics or owned partitions', () => {
-    fc.assert(
+  test('does not depend on the order of members, topics or owned partitions', async () => {
+    await fc.assert(
       fc.property(fc.oneof(equalSpec, mixedSpec), spec => {
         const members = new Map<string, MemberSpec>()
         for (const [id, each] of reversed(spec.members)) {
@@ -58,8 +58,8 @@ describe('any group', () => {
     )
   })
 
-  test('keeps its assignment when nothing changes', () => {
-    fc.assert(
+  test('keeps its assignment when nothing changes', async () => {
+    await fc.assert(
       fc.property(fc.oneof(equalSpec, mixedSpec), spec => {
         const first = assign(spec)
         expect(assign(owning(spec, first))).toEqual(first)
@@ -69,8 +69,8 @@ describe('any group', () => {
 })
 
 describe('equal subscriptions', () => {
-  test('loads differ by one at most', () => {
-    fc.assert(
+  test('loads differ by one at most', async () => {
+    await fc.assert(
       fc.property(equalSpec, spec => {
         const loads = loadsOf(spec)
         expect(Math.max(0, ...loads) - Math.min(...loads, Math.max(0, ...loads))).toBeLessThanOrEqual(1)
@@ -78,8 +78,8 @@ describe('equal subscriptions', () => {
     )
   })
 
-  test('as many partitions as balance allows stay where they are', () => {
-    fc.assert(
+  test('as many partitions as balance allows stay where they are', async () => {
+    await fc.assert(
       fc.property(equalSpec, fc.nat(40), fc.nat(40), (spec, identity, joiner) => {
         const before = assign(spec)
         const members = new Map(owning(spec, before).members)
@@ -143,10 +143,10 @@ describe('equal subscriptions', () => {
 })
 
 describe('different subscriptions', () => {
-  test('no assignment is better balanced', () => {
+  test('no assignment is better balanced', async () => {
     const counts = fc.array(fc.nat(5), { minLength: 4, maxLength: 4 })
     const subscriptions = fc.array(fc.subarray(['t0', 't1', 't2', 't3']), { minLength: 1, maxLength: 4 })
-    fc.assert(
+    await fc.assert(
       fc.property(counts, subscriptions, subscriptions, (numbers, subscribed, earlier) => {
         const partitionCounts = new Map(numbers.map((count, i) => [`t${i}`, count]))
         const group = (topics: readonly string[][]) => ({

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { decodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ConsumerGroup, type ConsumerRecord } from '../../../../src/coordinator/group/consumer/consumer-group.ts'
 
@@ -134,8 +134,8 @@ const step = fc.record({
   topic: fc.constantFrom('t', 'u', 'v')
 })
 
-test('owners and subscribers match a reference model, and tombstones remove all state', () => {
-  fc.assert(
+test('owners and subscribers match a reference model, and tombstones remove all state', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       const group = new ConsumerGroup('g', () => 'uniform')
       const table = new Map<string, Row>()

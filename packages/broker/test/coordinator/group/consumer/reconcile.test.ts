@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   type MemberProgress,
@@ -162,8 +162,8 @@ function someTopics(how: number): string[] {
 describe('a group', () => {
   const steps = fc.array(fc.tuple(fc.nat(16), fc.nat(4), fc.nat(7)), { maxLength: 120, size: 'max' })
 
-  test('never gives a partition to two members, and converges on its target', () => {
-    fc.assert(
+  test('never gives a partition to two members, and converges on its target', async () => {
+    await fc.assert(
       fc.property(steps, list => {
         const churn = new Churn()
         for (const [what, who, how] of list) churn.step(what, who, how)

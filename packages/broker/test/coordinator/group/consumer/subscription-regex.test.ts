@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   loadPatternCompiler,
@@ -41,12 +41,12 @@ describe('matching', () => {
     expect(matchingTopics(compile(`uploads-of-customer-${uuid}`), [name, 'uploads'])).toEqual([name])
   })
 
-  test('patterns that are also valid in JavaScript match the same names', () => {
+  test('patterns that are also valid in JavaScript match the same names', async () => {
     const atom = fc.constantFrom('a', 'b', '.', '[ab]', '[^a]', '\\.', '\\w', '\\d', '(a|b-)', '(?:ab)')
     const piece = fc.tuple(atom, fc.constantFrom('', '*', '+', '?', '{2}', '{1,3}', '*?')).map(parts => parts.join(''))
     const pattern = fc.array(fc.array(piece, { maxLength: 4 }), { minLength: 1, maxLength: 3 })
     const name = fc.string({ unit: fc.constantFrom('a', 'b', '.', '-', '_', '1'), minLength: 1, maxLength: 8 })
-    fc.assert(
+    await fc.assert(
       fc.property(pattern, fc.array(name, { maxLength: 10 }), (branches, names) => {
         const text = branches.map(pieces => pieces.join('')).join('|')
         const oracle = new RegExp(`^(?:${text})$`)
@@ -90,9 +90,9 @@ describe('rejected', () => {
     expect(compile('[a-z]{1,100}-[a-z.]{1,100}').matches('orders-eu')).toBe(true)
   })
 
-  test('whatever a client sends is compiled or rejected', () => {
+  test('whatever a client sends is compiled or rejected', async () => {
     const scrap = fc.string({ unit: fc.constantFrom(...'ab.*+?|()[]{}^$\\-,:<>=!P0129pLQEz'.split('')), maxLength: 30 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(scrap, fc.string({ unit: 'binary' })), fc.string({ maxLength: 20 }), (text, name) => {
         try {
           expect(typeof compile(text).matches(name)).toBe('boolean')

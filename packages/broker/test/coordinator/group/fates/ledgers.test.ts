@@ -1,6 +1,6 @@
 import { type FateRange, fateRange } from '@streambus/protocol'
 import { decodeGroupRecord, encodeGroupRecord, type FateRecord } from '@streambus/protocol/group-records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Ledger } from '../../../../src/coordinator/group/fates/ledger.ts'
 import { type LedgerEdit, partOf } from '../../../../src/coordinator/group/fates/ledger-edit.ts'
@@ -60,7 +60,7 @@ function shardOf(bytesMax = 1_000_000) {
     log,
     edit: (change: (edit: LedgerEdit) => void) => write(ledgers.edit(ledger, state.nowMs, change, true)),
     sweep() {
-      for (ledgers.sweepSoon(); state.sweep !== null; ) write(state.sweep(state.nowMs).records)
+      for (ledgers.sweepSoon(); state.sweep !== null;) write(state.sweep(state.nowMs).records)
     },
     reload() {
       const loaded = open()
@@ -84,7 +84,7 @@ const spans = fc
   .map(([from, size]) => [from, Math.min(40, from + size)])
 const changes = fc.tuple(fc.constantFrom('skip', 'dead', 'dead', 'clear'), spans, fc.nat(2))
 
-test('a ledger has the last fate of each offset, or says that it is unknown, also after a reload', () => {
+test('a ledger has the last fate of each offset, or says that it is unknown, also after a reload', async () => {
   const edits = fc.array(fc.array(changes, { maxLength: 6 }), { maxLength: 12 })
   const property = fc.property(edits, fc.constantFrom(2_200, 1_000_000), (all, bytesMax) => {
     const shard = shardOf(bytesMax)
@@ -114,7 +114,7 @@ test('a ledger has the last fate of each offset, or says that it is unknown, als
       expect(ledger.deadCount).toBe([...model.values()].filter(each => each?.startsWith('dead')).length)
     }
   })
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
 test('at the limit, the oldest ranges become totals, and dead jobs go last and still count', () => {
@@ -184,7 +184,7 @@ test('the ledger of a deleted group leaves nothing in the log', () => {
   expect(shard.log.size).toBe(0)
 })
 
-test('the time at which a position last passed an offset lies within the reported bounds, in a fixed space', () => {
+test('the time at which a position last passed an offset lies within the reported bounds, in a fixed space', async () => {
   const moves = fc.array(fc.tuple(fc.integer({ min: -6, max: 9 }), fc.nat(5_000)), { maxLength: 150, size: 'max' })
   const property = fc.property(moves, all => {
     let [times, position, nowMs] = [[] as number[], 0, 0]
@@ -204,5 +204,5 @@ test('the time at which a position last passed an offset lies within the reporte
     }
     expect(passedMs.findIndex((timeMs, offset) => !isWithin(timeMs, offset))).toBe(-1)
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
 })

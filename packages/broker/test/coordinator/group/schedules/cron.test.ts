@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { latestOccurrence, NEVER, parseCron } from '../../../../src/coordinator/group/schedules/cron.ts'
 
@@ -39,7 +39,7 @@ test.each([
   ['America/Santiago', '2025-09-07T04:00Z', -4, -3],
   ['America/Nuuk', '2025-03-30T01:00Z', -2, -1],
   ['Antarctica/Troll', '2025-10-26T01:00Z', 2, 0]
-])('in %s near %s, every search finds the occurrences of the daylight saving rule', (timeZone, at, ...hours) => {
+])('in %s near %s, every search finds the occurrences of the daylight saving rule', async (timeZone, at, ...hours) => {
   const changeMs = Date.parse(at)
   const localOf = (ms: number): number => ms + hours[ms < changeMs ? 0 : 1] * 3_600_000
   for (const [cron, times, isFixed] of EXPRESSIONS) {
@@ -53,7 +53,7 @@ test.each([
     }
     const next = parseCron({ cron, timeZone })
     const quarters = fc.oneof(fc.integer({ min: -9, max: 9 }), fc.integer({ min: -110, max: 110 }))
-    fc.assert(
+    await fc.assert(
       fc.property(quarters, fc.integer({ min: -1, max: 1 }), (count, shiftMs) => {
         const nowMs = changeMs + count * QUARTER_MS + shiftMs
         expect(next(nowMs)).toBe(expected.find(ms => ms > nowMs))
@@ -73,9 +73,9 @@ test.each([
   expect(parseCron({ cron, timeZone: 'Europe/Berlin' })(Date.parse('2027-01-01'))).toBe(expected)
 })
 
-test('any expression is rejected, matches no date, or advances', () => {
+test('any expression is rejected, matches no date, or advances', async () => {
   const field = fc.oneof(fc.constant('*'), fc.stringMatching(/^[\d*?L]([,/#W-]\d?)?$/))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(field, { minLength: 5, maxLength: 6 }), fields => {
       let nextMs = NEVER
       try {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { declared } from '../../../../src/coordinator/group/schedules/declarations.ts'
 import { changed, collected, created } from '../../../../src/coordinator/group/schedules/schedule-state.ts'
@@ -10,9 +10,9 @@ const at = (ms: number) => ({ wallMs: START + ms, skips: undefined })
 const definition = (cron: string) => ({ cron, timeZone: 'UTC', key: null, value: Buffer.alloc(0), headers: [] })
 const minutely = created(definition('* * * * *'), at(0)).value
 
-test('changes, removals and clock skew neither repeat nor lose an occurrence', () => {
+test('changes, removals and clock skew neither repeat nor lose an occurrence', async () => {
   const step = fc.tuple(fc.nat(9_000), fc.nat(9_000), fc.constantFrom('tick', null, 2, 3, 5))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), steps => {
       let { value } = created(definition('*/2 * * * * *'), at(0))
       let period: number | null = 2

@@ -1,6 +1,6 @@
 // The stored state of share partitions against a simple model, through fencing, retries, restarts and compaction.
 import { decodeGroupRecord, encodeGroupRecord, type GroupRecord } from '@streambus/protocol/group-records'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   progressTombstone,
@@ -155,7 +155,7 @@ function checkLoad(shard: Shard, expected: Expected | undefined, request: ShareL
   expect(shard.load(request)).toEqual({ progress: expected.progress, pages: wanted, nextSlot: null })
 }
 
-test('the state equals the model after every request, restart and compaction, and no obsolete record stays', () => {
+test('the state equals the model after every request, restart and compaction, and no obsolete record stays', async () => {
   const property = fc.property(fc.array(step, { maxLength: 60, size: 'max' }), steps => {
     const shard = new Shard()
     const model = new Map<SharePartitionId, Expected>()
@@ -187,7 +187,7 @@ test('the state equals the model after every request, restart and compaction, an
     shard.compact(shard.log.length)
     expect(shard.log).toHaveLength([...model.values()].reduce((sum, each) => sum + 1 + each.pages.size, 0))
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
 })
 
 test('planted: the coordinator accepts writes from a replaced owner', () => {
@@ -212,7 +212,7 @@ function largeShard(): Shard {
 test('a large state is loaded in parts of about 256 KiB, by ascending slot', () => {
   const shard = largeShard()
   const slots: number[] = []
-  for (let fromSlot: number | null = 0; fromSlot !== null; ) {
+  for (let fromSlot: number | null = 0; fromSlot !== null;) {
     const loaded = shard.load(loadOf(ID, 'y', fromSlot))
     expect(loaded.pages.length).toBeLessThanOrEqual(200)
     slots.push(...loaded.pages.map(({ slot }) => slot))

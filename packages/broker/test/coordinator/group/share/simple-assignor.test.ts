@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { MemberAssignment } from '../../../../src/coordinator/group/assignor/assignor.ts'
 import { assignShares } from '../../../../src/coordinator/group/share/simple-assignor.ts'
@@ -33,7 +33,7 @@ const anyOwned = fc
 const GROUP_SIZE = { minLength: 1, maxLength: 30, size: 'max' } as const
 const RUNS = { numRuns: 300 }
 
-test("with equal subscriptions, partitions have Kafka's number of members, and members are balanced", () => {
+test("with equal subscriptions, partitions have Kafka's number of members, and members are balanced", async () => {
   const property = fc.property(anyCounts, fc.array(anyOwned, GROUP_SIZE), (counts, owned) => {
     const shares = assign(counts, owning(owned)).map(namesOf)
     const partitions = counts.flatMap((count, i) => range(count).map(partition => `${TOPICS[i]}-${partition}`))
@@ -42,10 +42,10 @@ test("with equal subscriptions, partitions have Kafka's number of members, and m
     const sizes = shares.map(({ length }) => length)
     expect(Math.min(...sizes)).toBeGreaterThanOrEqual(Math.max(1, Math.max(...sizes) - 1))
   })
-  fc.assert(property, RUNS)
+  await fc.assert(property, RUNS)
 })
 
-test('with any subscriptions, partitions go to subscribers, no subscriber is idle, and the result is stable', () => {
+test('with any subscriptions, partitions go to subscribers, no subscriber is idle, and the result is stable', async () => {
   const anyMembers = fc.array(fc.record({ topics: fc.subarray(TOPICS), owned: anyOwned }), GROUP_SIZE)
   const property = fc.property(anyCounts, anyMembers, (someCounts, members) => {
     const counts = TOPICS.map((_, i) => someCounts[i] ?? 1)
@@ -61,10 +61,10 @@ test('with any subscriptions, partitions go to subscribers, no subscriber is idl
     const reloaded = members.map(({ topics }, i) => ({ topics, owned: result[i] })).reverse()
     expect(assign(counts, reloaded).reverse()).toEqual(result)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
-test('while partitions are not shared, only those of a joining or leaving member move', () => {
+test('while partitions are not shared, only those of a joining or leaving member move', async () => {
   const property = fc.property(fc.integer({ min: 2, max: 12 }), fc.nat(40), fc.nat(), (size, surplus, pick) => {
     const counts = [size, surplus + 1]
     const before = assign(counts, newMembers(size))
@@ -74,12 +74,12 @@ test('while partitions are not shared, only those of a joining or leaving member
     const left = assign(counts, owning(rest))
     for (const [i, each] of left.entries()) expect(namesOf(each)).toEqual(expect.arrayContaining(namesOf(rest[i]!)))
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 test('when a member joins, every other member keeps one of its partitions', () => {
   for (const count of [1, 2, 3, 7]) {
-    for (let before = assign([count], [{}]); before.length < 25; ) {
+    for (let before = assign([count], [{}]); before.length < 25;) {
       const after = assign([count], [...owning(before), {}])
       expect(before.filter((each, i) => !namesOf(each).some(name => namesOf(after[i]!).includes(name)))).toEqual([])
       before = after

@@ -47,7 +47,7 @@ function fill(plane: DataPlane, rounds = 40): void {
 
 function contents(log: Log): string[] {
   const found: string[] = []
-  for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
+  for (let offset = log.logStartOffset; offset < log.logEndOffset;) {
     const read = log.read({ fromOffset: offset, untilOffset: log.logEndOffset, bytesMax: 10_000, minOneBatch: true })
     if (read.buffer === null) break
     const { buffer } = read

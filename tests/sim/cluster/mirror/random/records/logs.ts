@@ -17,7 +17,7 @@ export function leaderOf(cluster: SimCluster, { topic: { name }, index }: Partit
 export function batchesOf({ log }: Replica): Buffer[] | null {
   const batches: Buffer[] = []
   try {
-    for (let fromOffset = log.logStartOffset; fromOffset < log.logEndOffset; ) {
+    for (let fromOffset = log.logStartOffset; fromOffset < log.logEndOffset;) {
       const read = log.read({ fromOffset, untilOffset: log.logEndOffset, bytesMax: 1 << 16, minOneBatch: true })
       if (read.buffer === null) break
       batches.push(...batchesIn(Buffer.from(read.buffer)))
