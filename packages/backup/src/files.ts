@@ -43,10 +43,7 @@ export function copyFile(source: string, target: string): number {
   return writeFile(target, fs.readFileSync(source), modeOf(source))
 }
 
-/**
- * Copies a file or a directory without an fsync. `fs.cpSync` can abort Node 22.18 on Windows, in a path
- * with letters outside ASCII.
- */
+/** Copies a file or a directory without an fsync. Unlike `fs.cpSync`, it creates directories for the owner only. */
 export function copyToScratch(source: string, target: string): void {
   const isDirectory = fs.statSync(source).isDirectory()
   fs.mkdirSync(isDirectory ? target : path.dirname(target), { recursive: true, mode: OWNER_ONLY_MODE })

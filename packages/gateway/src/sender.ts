@@ -141,7 +141,7 @@ export class Sender implements Evictable {
     this.#encodeText()
     return new Promise(resolve => {
       this.#onFlushed = resolve
-      // In Node 22, a pipelined response reports no close before it has the socket.
+      // In Node 26.0, a pipelined response reports no close before it has the socket.
       this.#response.req.socket.setMaxListeners(0).on('close', this.discard)
       this.#writeSlice()
     })

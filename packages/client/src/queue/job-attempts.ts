@@ -1,5 +1,4 @@
 // Runs the attempts of a worker's jobs: calls the handler, applies the timeout, and acknowledges the result.
-
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Clock } from '@streambus/base'
 import { DUE_AHEAD_MS_MAX } from '@streambus/protocol'
