@@ -32,8 +32,8 @@ const CLIENTS = [
   ['kafkajs', 'kafkajs@2.2.4'],
   ['confluent', '@confluentinc/kafka-javascript@1.11.1']
 ] as const
-const NODES = [22, 24, 26]
-const OLD_NODES = [18, 20]
+const NODES = [26]
+const OLD_NODES = [18, 24]
 /** What the checks of `streambus/queue` and its recipes need. */
 const QUEUE_TOOLS = [
   'esbuild@0.28.2',
@@ -43,13 +43,14 @@ const QUEUE_TOOLS = [
   '@nestjs/common@12.9.0',
   '@nestjs/core@12.9.0',
   '@opentelemetry/api@1.10.0',
-  '@opentelemetry/sdk-trace-node@2.12.2'
+  '@opentelemetry/sdk-node@0.303.0',
+  '@opentelemetry/sdk-trace@3.2.0'
 ]
 
 /** The limits on what installing StreamBus adds to an application. */
 const PACKAGES_MAX = 20
-/** Includes 2.6 MiB of LevelDB binaries for five platforms, and 1.7 MiB of manual and examples. */
-const MEBIBYTES_MAX = 24
+/** Includes 2.6 MiB of LevelDB binaries for five platforms, and 4 MiB of manual, dashboards and examples. */
+const MEBIBYTES_MAX = 27
 
 /** The Node arguments that run each example. */
 const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
@@ -146,7 +147,7 @@ async function checkQueue(): Promise<void> {
     await step(`Node ${major} is rejected`, () => {
       const node = installNode(major)
       checkOldNode(project, [node])
-      assert.throws(() => run(project, [node, path.join(ROOT, 'tools/package/build.mjs')]), /22\.18 or newer/)
+      assert.throws(() => run(project, [node, path.join(ROOT, 'tools/package/build.mjs')]), /26 or newer/)
     })
   }
 }
@@ -155,7 +156,7 @@ async function checkManagers(tools: Project): Promise<void> {
   const bin = (file: string): string[] => [process.execPath, path.join(tools.folder, 'node_modules', file)]
   const yarn = bin('@yarnpkg/cli-dist/bin/yarn.js')
   const managers: readonly (readonly [name: string, add: readonly string[], node: readonly string[]])[] = [
-    ['pnpm', [...bin('pnpm/bin/pnpm.cjs'), 'add'], [process.execPath]],
+    ['pnpm', [...bin('pnpm/bin/pnpm.mjs'), 'add'], [process.execPath]],
     ['yarn 1', [...bin('yarn/bin/yarn.js'), 'add'], [process.execPath]],
     ['yarn 4, without node_modules', [...yarn, 'add'], [...yarn, 'node']]
   ]

@@ -1,13 +1,16 @@
 // Checks the trace propagation of docs/QUEUE-RECIPES.md: each attempt is a child of the span that added its job.
 import assert from 'node:assert/strict'
 import { SpanStatusCode, trace } from '@opentelemetry/api'
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
+import { NodeSDK } from '@opentelemetry/sdk-node'
+import { InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace'
 import { Queue } from 'streambus/queue'
 import { startBroker } from 'streambus/testkit'
 import { traced, traceHeaders } from './tracing.mjs'
 
 const exporter = new InMemorySpanExporter()
-new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register()
+const spanProcessors = [new SimpleSpanProcessor({ exporter })]
+// Without the empty lists, the SDK would export metrics and logs over the network.
+new NodeSDK({ spanProcessors, metricReaders: [], logRecordProcessors: [], autoDetectResources: false }).start()
 const broker = await startBroker({ memory: true })
 const queue = new Queue('emails', { ...broker.clients.queue, backoff: 0 })
 const handler = ({ data, attempt }) => assert.ok(data === 'untraced' || attempt === 2)
