@@ -1,23 +1,27 @@
 // `npm run test:long json-schema -- DIR`: validates a checkout of JSON-Schema-Test-Suite.
-// The suite's remote documents are read from DIR/remotes and passed as references; nothing is fetched.
+// The external schemas of a test are passed as references; nothing is fetched.
 import fs from 'node:fs'
 import path from 'node:path'
 import { exitWithUsage, parseOptions } from '../../../../tools/script-options.ts'
 import { jsonFormat } from '../../src/schema/json/format.ts'
 import { isObject, type Json, parseJson, writeJson } from '../../src/schema/json-text.ts'
 
+/** By the number with which the suite names each draft. */
 const DRAFTS = {
-  draft4: 'http://json-schema.org/draft-04/schema#',
-  draft6: 'http://json-schema.org/draft-06/schema#',
-  draft7: 'http://json-schema.org/draft-07/schema#',
-  'draft2019-09': 'https://json-schema.org/draft/2019-09/schema',
-  'draft2020-12': 'https://json-schema.org/draft/2020-12/schema'
+  4: 'http://json-schema.org/draft-04/schema#',
+  6: 'http://json-schema.org/draft-06/schema#',
+  7: 'http://json-schema.org/draft-07/schema#',
+  2019: 'https://json-schema.org/draft/2019-09/schema',
+  2020: 'https://json-schema.org/draft/2020-12/schema'
 }
 const SHARE_MIN = 0.995
 
 interface Group {
   readonly description: string
+  readonly compatibility?: string
+  readonly tags?: readonly string[]
   readonly schema: Json
+  readonly externalSchemas?: Readonly<Record<string, Json>>
   readonly tests: readonly { readonly description: string; readonly data: Json; readonly valid: boolean }[]
 }
 
@@ -27,14 +31,21 @@ const USAGE = `usage: npm run test:long json-schema -- DIR
   DIR  a checkout of https://github.com/json-schema-org/JSON-Schema-Test-Suite`
 
 const [home = '.'] = parseOptions(USAGE, { allowPositionals: true }).positionals
-if (!fs.existsSync(path.join(home, 'remotes'))) exitWithUsage(USAGE, `${home} is not a checkout of the test suite`)
-const read = (...parts: string[]): string => fs.readFileSync(path.join(home, ...parts), 'utf8')
-const remotes = fs.globSync('**/*.json', { cwd: path.join(home, 'remotes') })
-const references = new Map(remotes.map(file => [`http://localhost:1234/${file}`, read('remotes', file)]))
+const folder = path.join(home, 'validation/tests')
+if (!fs.existsSync(folder)) exitWithUsage(USAGE, `${home} is not a current checkout of the test suite`)
 const format = jsonFormat()
 
+/** In `=3,7,<=2020`, `=3` is a single draft, `7` opens a range of drafts, and `<=2020` closes it. */
+function appliesTo({ compatibility = '0' }: Group, draft: number): boolean {
+  const ranges = compatibility.matchAll(/(?<!<)=(\d+)|(?:(\d+),)?<=(\d+)|(\d+)/g)
+  return ranges.some(([, only, first, last, from]) => {
+    return draft >= Number(only ?? first ?? from ?? 0) && draft <= Number(only ?? last ?? Infinity)
+  })
+}
+
 /** A schema that cannot be registered gets no verdict, which counts as wrong. */
-function verdicts({ schema, tests }: Group, $schema: string): (boolean | string)[] {
+function verdicts({ schema, externalSchemas = {}, tests }: Group, $schema: string): (boolean | string)[] {
+  const references = new Map(Object.entries(externalSchemas).map(([uri, each]) => [uri, writeJson(each)]))
   try {
     const parsed = format.parse(writeJson(isObject(schema) ? { $schema, ...schema } : schema), references, true)
     return tests.map(({ data }) => {
@@ -52,8 +63,13 @@ function verdicts({ schema, tests }: Group, $schema: string): (boolean | string)
 
 let [total, wrong] = [0, 0]
 for (const [draft, uri] of Object.entries(DRAFTS)) {
-  for (const file of fs.globSync('*.json', { cwd: path.join(home, 'tests', draft) })) {
-    for (const group of parseJson(read('tests', draft, file)) as unknown as Group[]) {
+  for (const file of fs.globSync('*.json', { cwd: folder })) {
+    const { tests: groups } = parseJson(fs.readFileSync(path.join(folder, file), 'utf8')) as unknown as {
+      tests: Group[]
+    }
+    for (const group of groups.filter(each => appliesTo(each, Number(draft)))) {
+      // The drafts allow a validator to ignore `format`, and ours does.
+      if (group.tags?.includes('format-assertion')) continue
       const found = verdicts(group, uri)
       for (const [index, { description, valid }] of group.tests.entries()) {
         total++
