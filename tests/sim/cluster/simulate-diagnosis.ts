@@ -95,6 +95,7 @@ class DiagnosisRun {
     const isForgotten = (each: Notification): boolean =>
       wasCutOff(each) && this.#cluster.machine(each.senderId).startCount > 1
     const unclosed = (): Notification | undefined => receiver.open.find(each => !isForgotten(each))
+    this.#cluster.loop.runMsMax += NOTIFY_CLOSE_MS_MAX
     await this.#cluster.until(() => (unclosed() ? `${unclosed()?.name} is not closed` : null), NOTIFY_CLOSE_MS_MAX)
     receiver.checkNoRepeats((earlier, later) => wasCutOff(earlier) || wasCutOff(later))
     const isFounded = ({ senderId, name, atMs }: Notification): boolean =>

@@ -5,8 +5,6 @@ import { holds, Violation } from './violation.ts'
 
 /** Node drains microtasks after each immediate, so many simulated events can share one turn of its event loop. */
 const EVENTS_PER_TURN = 256
-/** The limit on simulated time. A script that exceeds it is waiting for something that never happens. */
-const RUN_MS_MAX = 600_000
 /** More events than this in one millisecond indicate a busy loop. */
 const EVENTS_PER_MS_MAX = 50_000
 
@@ -18,6 +16,8 @@ export class EventLoop {
   #suspensionCount = 0
   #latest = { atMs: 0, eventCount: 0 }
   eventCount = 0
+  /** The limit on simulated time. A script that exceeds it is waiting for something that never happens. */
+  runMsMax = 600_000
 
   constructor(timeline: Timeline) {
     this.#timeline = timeline
@@ -63,7 +63,8 @@ export class EventLoop {
       const { nowMs: atMs } = this.#timeline
       if (atMs > this.#latest.atMs) this.#latest = { atMs, eventCount: this.eventCount }
       holds(++this.eventCount < this.#latest.eventCount + EVENTS_PER_MS_MAX, 'BUSY_LOOP', () => 'time stands still')
-      if (!this.#timeline.step(RUN_MS_MAX)) throw new Violation('NOT_HEALED', `the script hangs for ${RUN_MS_MAX} ms`)
+      if (!this.#timeline.step(this.runMsMax))
+        throw new Violation('NOT_HEALED', `the script hangs for ${this.runMsMax} ms`)
     } catch (error) {
       this.fail(error)
     }
