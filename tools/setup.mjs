@@ -100,6 +100,19 @@ export function findNode(root, own = process.execPath) {
   return own
 }
 
+/** The cause and the remedy, when `findNode` has found none. */
+function whyNoNode(root) {
+  const required = `Node ${NODE_MAJOR_MIN} or newer is required, found ${process.version}`
+  const failure = spawnSync(packagedNode(root), ['--version'], { encoding: 'utf8' }).stderr?.trim()
+  const cause = failure
+    ? `the Node of the dependencies does not run: ${failure}`
+    : `the dependencies include no Node for ${process.platform}-${process.arch}`
+  const remedy = cause.includes('libatomic')
+    ? 'install the system package libatomic1 (libatomic on Fedora and RHEL)'
+    : `put Node ${NODE_MAJOR_MIN} or newer on the PATH (https://nodejs.org)`
+  return [`${required}; ${cause}`, `${remedy}, then try again`]
+}
+
 /** Bundles the sources if they have changed. A broker that runs from its sources needs much more memory. */
 async function ensureBundle(root, node) {
   const { bundleOf } = await import('./package/in-clone.mjs')
@@ -114,10 +127,7 @@ async function main(root) {
   if (!isInstalled(root) && !install(root)) return 1
   const node = findNode(root)
   if (node === undefined) {
-    say([
-      `Node ${NODE_MAJOR_MIN} or newer is required, found ${process.version}; the dependencies include no Node for ${process.platform}-${process.arch}`,
-      `put Node ${NODE_MAJOR_MIN} or newer on the PATH (https://nodejs.org), then try again`
-    ])
+    say(whyNoNode(root))
     return 1
   }
   if (process.argv.includes('--bundle')) await ensureBundle(root, node)

@@ -85,6 +85,17 @@ test.skipIf(process.platform === 'win32')('prints the path of Node, except with 
   expect([stdout(), stdout('--quiet')]).toEqual([`${process.execPath}\n`, ''])
 })
 
+test.skipIf(process.platform === 'win32')('an old Node reports why the packaged one does not run', () => {
+  for (const name of ['setup.mjs', 'package/same-file.mjs'])
+    fs.cpSync(new URL(name, file), path.join(root, 'tools', name))
+  for (const lock of ['package-lock.json', 'node_modules/.package-lock.json'])
+    fs.writeFileSync(path.join(root, lock), '{ "packages": {} }')
+  const broken = '#!/bin/sh\necho libatomic.so.1: cannot open shared object file >&2\nexit 127\n'
+  fs.writeFileSync(path.join(root, 'node_modules/.bin/node'), broken, { mode: 0o755 })
+  const args = ['--import', "data:text/javascript,process.execPath = 'old'", path.join(root, 'tools/setup.mjs')]
+  expect(() => execFileSync(process.execPath, args, { stdio: 'pipe' })).toThrow(/libatomic\.so\.1: cannot.*libatomic1/s)
+})
+
 test('every npm script uses only syntax that sh and cmd.exe share', () => {
   const manifest = fs.readFileSync(path.resolve(import.meta.dirname, '../../package.json'), 'utf8')
   const { scripts } = JSON.parse(manifest) as { readonly scripts: Readonly<Record<string, string>> }

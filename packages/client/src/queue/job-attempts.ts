@@ -1,9 +1,9 @@
 // Runs the attempts of a worker's jobs: calls the handler, applies the timeout, and acknowledges the result.
-import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Clock } from '@streambus/base'
 import { DUE_AHEAD_MS_MAX } from '@streambus/protocol'
 import { IoTimeout } from '@streambus/wire-client'
 import type { AckDetails, AckResult, Delivery, Outcome } from '../share/partition-locks.ts'
+import { captureContext } from './async-context.ts'
 import { explainMissingMethods, JOB_METHOD_HINTS } from './bullmq.ts'
 import { errorTextOf } from './error-text.ts'
 import { isRejectError, isRetryError, QueueError, type RetryError } from './errors.ts'
@@ -30,7 +30,7 @@ type OnAckResult = (result: AckResult) => void
 /** All application code runs in a copy of the async context in which this object was created. */
 export class JobAttempts<Data> {
   readonly #options: JobAttemptsOptions<Data>
-  readonly #inContext = AsyncLocalStorage.snapshot()
+  readonly #inContext = captureContext()
   readonly #runningJobs = new Map<Delivery, RunningJob<Data>>()
   /** Running jobs whose lost lock has been reported. */
   readonly #lostDeliveries = new WeakSet<Delivery>()

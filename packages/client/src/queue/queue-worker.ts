@@ -1,6 +1,5 @@
 // A worker's life cycle: the queue's setup, its share consumer, error reporting and graceful shutdown.
 
-import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Clock } from '@streambus/base'
 import { ADDED_HEADER, DELAY_HEADER, DELAY_MS_MAX } from '@streambus/protocol'
 import { WireError } from '@streambus/wire-client'
@@ -8,6 +7,7 @@ import { describeConfigs } from '../admin/configs.ts'
 import { checkNames, invalidOption } from '../check-options.ts'
 import type { Delivery } from '../share/partition-locks.ts'
 import { ShareConsumer } from '../share/share-consumer.ts'
+import { captureContext } from './async-context.ts'
 import { explainMissingMethods, OPTION_HINTS, WORKER_METHOD_HINTS } from './bullmq.ts'
 import { checkArguments } from './check-arguments.ts'
 import { QueueError } from './errors.ts'
@@ -99,7 +99,7 @@ export class QueueWorker<Data> implements Worker {
     const timeoutMs = timeout === undefined ? undefined : millisecondsOf('timeout', timeout, Number.POSITIVE_INFINITY)
     if (timeoutMs === 0) throw invalidOption('timeout', timeout, 'a duration above 0; omit it for no time limit')
     if (rateLimit !== undefined && prefetch) throw invalidOption('prefetch', prefetch, '0 with a rateLimit')
-    const inContext = AsyncLocalStorage.snapshot()
+    const inContext = captureContext()
     this.#context = { ...context, onError: error => inContext(onError, error) }
     this.closed = this.#closeResult.promise
     this.#deadline = new CloseDeadline(context.client.clock)

@@ -80,8 +80,8 @@ export function zstdCompress(bytes: Buffer): Buffer {
 }
 
 /**
- * Splits zstd data into its frames, and throws CorruptCompressedData unless all are complete. Node stops after the
- * first frame and ignores what follows.
+ * Splits zstd data into its frames, and throws CorruptCompressedData unless all are complete. Node 26.0 ignores
+ * what follows the first frame, and does not notice a truncated one.
  */
 export function* zstdFrames(bytes: Buffer, framesMax = ZSTD_FRAMES_MAX): Generator<Buffer, void> {
   for (let position = 0, count = 0; count === 0 || position < bytes.length; count++) {
