@@ -22,7 +22,7 @@ const UNNOTICED_MS = 10_000
 const SAME_SAMPLE_MS = 1_000
 /** Older rebalances do not count toward a rebalance loop. */
 const REBALANCE_WINDOW_MS = 120_000
-/** Short, or a crash loop that has just been repaired would be reported again as a rebalance loop. */
+/** A rebalance loop has ended after at least this long without a restart. */
 const REBALANCE_QUIET_MS = 5_000
 /** This many restarts in a row are a loop. A rolling deploy restarts each consumer once. */
 const RESTARTS_MIN = 3
@@ -233,7 +233,7 @@ function departureAdvice({ hasExpired, sessionTimeoutMs }: Membership): string {
 }
 
 function rebalanceLoopReason(observed: ObservedGroup, memberships: readonly Membership[]): LagReason | null {
-  const { members, nowMs, sameLeadersMs = Number.POSITIVE_INFINITY } = observed
+  const { members, nowMs, sameLeadersMs = Number.POSITIVE_INFINITY, crashLoopEndMs = 0 } = observed
   // KafkaJS rejoins whenever a leader changes, as in a rolling restart. So count only the time since the last change.
   const windowMs = Math.min(REBALANCE_WINDOW_MS, sameLeadersMs)
   const sinceMs = nowMs - windowMs
@@ -250,6 +250,8 @@ function rebalanceLoopReason(observed: ObservedGroup, memberships: readonly Memb
     // The group has a problem either way, so three missed commits are enough to name the partition.
     if (beganWithStall(observed, memberships))
       return crashLoopReason(observed, memberships, 3 * (observed.group.commitIntervalMs ?? CRASH_WAIT_MS))
+    // The restarts of a crash loop are no new problem after its repair.
+    if (restarts.filter(({ toMs }) => toMs > crashLoopEndMs).length < RESTARTS_MIN) return null
     return verdict('rebalance-loop', {
       text: `${text}, because ${latest.clientId} keeps ${latest.hasExpired ? 'timing out' : 'leaving'} and rejoining.`,
       next: `${departureAdvice(latest)} Check its log.`,

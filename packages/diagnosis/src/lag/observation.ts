@@ -143,6 +143,8 @@ export interface GroupObservation {
   readonly duplicate: (Consumer & { readonly instanceId: string | null }) | null
   /** How long all of the group's partitions are known to have kept their leaders. */
   readonly sameLeadersMs?: number
+  /** The wall time of the first verdict after the latest crash loop. Infinity until then. */
+  readonly crashLoopEndMs?: number
   readonly rejected?: RejectedRequest | null
   /** Whether the traffic is far above its usual rate, and the group could work off the lag at the usual rate. */
   readonly isBurst?: boolean

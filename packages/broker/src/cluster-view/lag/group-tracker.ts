@@ -78,6 +78,7 @@ export class GroupTracker {
   #duplicate: { readonly member: NonNullable<GroupObservation['duplicate']>; readonly atMs: number } | null = null
   #unknownSinceMs: number | null = null
   #leaderChangeMs = Number.NEGATIVE_INFINITY
+  #crashLoopEndMs = Number.NEGATIVE_INFINITY
   /** The last verdict that the group is stuck, and the last time at which its consumer was known to run. */
   #stuck: { readonly reason: LagReason; readonly wallMs: number } | null = null
   #lastSample = { lag: 0, endOffsets: 0 }
@@ -217,6 +218,8 @@ export class GroupTracker {
    * a stuck group look healthy. So it stays stuck until it gets beyond that record, or has another problem.
    */
   observeVerdict(reason: LagReason, { group, partitions, events, nowMs }: ObservedGroup): LagReason {
+    this.#crashLoopEndMs =
+      reason.kind === 'restarting' ? Number.POSITIVE_INFINITY : Math.min(this.#crashLoopEndMs, nowMs)
     const lastEventMs = events.at(-1)?.timeMs ?? 0
     const wallMs = group.isActive ? nowMs : lastEventMs
     if (reason.cause !== null) this.#stuck = reason.kind === 'stuck' ? { reason, wallMs } : null
@@ -240,12 +243,15 @@ export class GroupTracker {
   }
 
   /** `coordinatedMs` is how long this broker has been the coordinator. */
-  observation(coordinatedMs: number): Pick<GroupObservation, 'unknownMs' | 'awaited' | 'duplicate' | 'sameLeadersMs'> {
+  observation(
+    coordinatedMs: number
+  ): Pick<GroupObservation, 'unknownMs' | 'awaited' | 'duplicate' | 'sameLeadersMs' | 'crashLoopEndMs'> {
     const nowMs = this.#clock.monotonicMs()
     const [awaited] = [...this.#awaited.values()].sort((a, b) => a.sinceMs - b.sinceMs)
     return {
       unknownMs: this.#unknownSinceMs === null ? null : nowMs - this.#unknownSinceMs,
       sameLeadersMs: Math.min(nowMs - this.#leaderChangeMs, coordinatedMs),
+      crashLoopEndMs: this.#crashLoopEndMs,
       awaited:
         awaited === undefined
           ? null

@@ -237,6 +237,23 @@ test.each([0, 1].flatMap(partition => [20, 21, 22, 23, 24].map(seconds => [parti
   }
 )
 
+test.each([2, 10])(
+  'a repaired crash loop with a restart every %i s does not become a rebalance loop',
+  async seconds => {
+    const scenario = await Scenario.open('consumer')
+    await scenario.join()
+    await scenario.run(30)
+    for (let restart = 0; restart <= 60 / seconds; restart++) {
+      await scenario.run(seconds - 1, { processes: [0, 0] })
+      await scenario.leave()
+      await scenario.run(1, ABSENT)
+      await scenario.join()
+    }
+    await scenario.run(30, { processes: [1_000, 1_000] })
+    expect([...scenario.causes]).toEqual(['consumer-crash-loop'])
+  }
+)
+
 test.each([
   [[2, 2], false],
   [[2, 0], true]
