@@ -2,26 +2,25 @@
 import { SpawnedBroker } from '@streambus/testkit'
 import { expect, it } from 'vitest'
 
-const ONE_CORE = `
+/** Imitates a machine with `cores` cores, and prints each V8 flag that the broker sets. */
+const preload = (cores: number): string => `
   import { syncBuiltinESMExports } from 'node:module'
   import os from 'node:os'
-  os.availableParallelism = () => 1
+  import v8 from 'node:v8'
+  os.availableParallelism = () => ${cores}
+  const { setFlagsFromString } = v8
+  v8.setFlagsFromString = flag => (console.error('sets', flag), setFlagsFromString(flag))
   syncBuiltinESMExports()`
 
-it('runs minor GC in one thread if there are few cores', async () => {
+// V8's trace cannot show the number of threads, because one thread may print several lines for a collection.
+it.each([
+  [1, true],
+  [8, false]
+])('with %i cores, runs minor GC in one thread: %s', async (cores, isSerial) => {
   const broker = await SpawnedBroker.start({
-    nodeArguments: [
-      `--import=data:text/javascript,${encodeURIComponent(ONE_CORE)}`,
-      '--trace-gc',
-      '--trace-parallel-scavenge'
-    ]
+    nodeArguments: [`--import=data:text/javascript,${encodeURIComponent(preload(cores))}`]
   })
-  // The flag is set after the modules are loaded, so the check needs two collections from after the start.
-  const collections = (): number => broker.output.match(/ms: Scavenge/g)?.length ?? 0
-  const before = collections()
-  for (let i = 0; i < 500 && collections() < before + 2; i++) await (await fetch(`${broker.adminUrl}/metrics`)).text()
   await broker.stop()
-  // Each GC thread prints a line, followed by the summary line of the collection.
-  const lines = broker.output.match(/scavenge\[|ms: Scavenge/g)
-  expect(lines?.slice(-3)).toEqual(['ms: Scavenge', 'scavenge[', 'ms: Scavenge'])
+  expect(broker.output.includes('sets --no-parallel-scavenge')).toBe(isSerial)
+  expect(broker.output).not.toMatch(/unrecognized flag|illegal value/)
 })
