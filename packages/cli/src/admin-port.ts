@@ -29,8 +29,14 @@ export interface AdminPortLookup {
 
 /** The admin port's address, or the reason why it is unavailable, as the rest of the sentence 'the admin port …'. */
 export type AdminPort =
-  | { readonly address: AdminAddress; readonly missing: null }
-  | { readonly address: null; readonly missing: string; readonly isOnPurpose: boolean }
+  | { readonly address: AdminAddress; readonly missing: null; readonly remedy?: never }
+  | {
+      readonly address: null
+      readonly missing: string
+      readonly isOnPurpose: boolean
+      /** How to reach the port, if the broker has one that this command cannot use. */
+      readonly remedy?: string
+    }
 
 const CLIENT_ID = 'streambus-cli'
 /** Timeout for reading the broker's `admin.listener`. */
@@ -92,8 +98,8 @@ function availablePort(address: AdminAddress): AdminPort {
   return { address, missing: null }
 }
 
-function unavailablePort(reason: string): AdminPort {
-  return { address: null, missing: reason, isOnPurpose: false }
+function unavailablePort(reason: string, remedy?: string): AdminPort {
+  return { address: null, missing: reason, isOnPurpose: false, ...(remedy !== undefined && { remedy }) }
 }
 
 /** The connected broker's `admin.listener`; null if it has no such setting, DENIED if the ACLs hide it. */
@@ -128,19 +134,24 @@ async function listenerAmong(
 async function reachableAdminPort(brokerAddress: Address, listener: string | typeof DENIED | null): Promise<AdminPort> {
   if (listener === DENIED) {
     return unavailablePort(
-      `is unknown without --admin: reading ${LISTENER_SETTING} requires the DescribeConfigs ACL on the cluster`
+      `is unknown without --admin: reading ${LISTENER_SETTING} requires the DescribeConfigs ACL on the cluster`,
+      "use an administrator's login, such as the broker's .secure/admin.properties as --command-config"
     )
   }
   if (listener === null) return unavailablePort('is unknown: the broker reports none (Apache Kafka has no admin port)')
   if (listener === '' || listener === 'none') return unavailablePort(`is disabled (${LISTENER_SETTING}=none)`)
   const [, protocol = '', host = '', port = ''] = /^(https?:\/\/)?\[?(.*?)\]?:(\d+)\/?$/i.exec(listener) ?? []
   const isTls = /^https/i.test(protocol)
-  if (Number(port) === 0) return unavailablePort("is an ephemeral port; see the broker's startup log")
+  if (Number(port) === 0)
+    return unavailablePort("is an ephemeral port; see the broker's startup log", 'set it with --admin HOST:PORT')
   const listenerAddress = { host, port: Number(port), isTls }
   if (!isLoopback(host) || isLoopback(brokerAddress.host))
     return availablePort({ ...listenerAddress, host: brokerAddress.host })
   if (await isThisMachine(brokerAddress.host)) return availablePort(listenerAddress)
-  return unavailablePort(`listens on loopback only (${LISTENER_SETTING}=${listener})`)
+  return unavailablePort(
+    `listens on loopback only (${LISTENER_SETTING}=${listener})`,
+    "run this command on the broker's machine"
+  )
 }
 
 async function isThisMachine(host: string): Promise<boolean> {

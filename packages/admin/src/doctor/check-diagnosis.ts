@@ -10,7 +10,8 @@ const CHECK = 'diagnosis'
 const LOSSES: readonly Finding['cause'][] = ['records-lost', 'records-skipped']
 
 /** The incidents come first, and the hints last. */
-export function checkDiagnosis({ admin }: DoctorFacts): CheckResult[] {
+export function checkDiagnosis({ admin, adminRemedy }: DoctorFacts): CheckResult[] {
+  if (adminRemedy !== undefined) return [warning(CHECK, 'incidents are unknown without the admin port', adminRemedy)]
   // `checkHealth` reports an unreachable admin port.
   if (admin?.diagnosis === undefined || admin.health.error !== null) {
     return [skipped(CHECK, 'requires the admin port; see the check "admin port"')]

@@ -22,6 +22,8 @@ export interface DoctorFacts {
   readonly admin: AdminFacts | null
   /** Why there is no admin port. The text completes a sentence that begins with 'the admin port'. */
   readonly adminMissing?: string | null
+  /** How to reach the admin port, if the broker has one that could not be used. */
+  readonly adminRemedy?: string | undefined
   /** The broker's configuration file; null without --config. */
   readonly file: FileFacts | null
 }

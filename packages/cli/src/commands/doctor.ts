@@ -40,7 +40,7 @@ export async function doctor(call: Call<DoctorOptions>): Promise<number> {
   // Read the file before connecting, so that invalid arguments fail fast.
   const file = options.config === undefined ? null : await readConfigFile(options.config)
   const bootstrap = bootstrapAddresses(options.bootstrap)
-  const { address, missing } = await findAdminPort(call)
+  const { address, missing, remedy } = await findAdminPort(call)
   const probeResults = await gather({
     bootstrap,
     admin: address,
@@ -50,7 +50,7 @@ export async function doctor(call: Call<DoctorOptions>): Promise<number> {
     security: options.security ?? null,
     intervalMs: options.interval
   })
-  const findings = runChecks({ ...probeResults, adminMissing: missing })
+  const findings = runChecks({ ...probeResults, adminMissing: missing, adminRemedy: remedy })
   if (options.json) printJsonReport(io.stdout, findings)
   else printReport(io.stdout, findings, options.all)
   return tally(findings).failed > 0 ? ExitCode.failure : ExitCode.ok
