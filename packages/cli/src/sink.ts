@@ -4,6 +4,8 @@ import { Writable } from 'node:stream'
 
 const DEFAULT_ROWS = 24
 const DEFAULT_COLUMNS = 80
+/** A wrapped line may end after the program's name. */
+const SUGGESTED_COMMAND = /\bstreambus( |$)/
 
 /**
  * After EPIPE (`… | head`), writes are dropped and `isBroken` is true, which is not an error. Any other write error is
@@ -14,6 +16,8 @@ export class Sink {
   /** Whether the stream is a terminal that supports cursor movement. */
   readonly canRedraw: boolean
   readonly stream: Writable
+  /** Whether a line of text has suggested a `streambus` command. */
+  hasSuggestedCommand = false
   #failure: NodeJS.ErrnoException | null = null
   #wake: (() => void) | null = null
 
@@ -55,6 +59,7 @@ export class Sink {
   }
 
   line(text: string): void {
+    this.hasSuggestedCommand ||= SUGGESTED_COMMAND.test(text)
     this.write(`${text}\n`)
   }
 

@@ -1,7 +1,7 @@
 import http from 'node:http'
 import type net from 'node:net'
-import { afterEach, describe, expect, it } from 'vitest'
-import { run } from './fake-io.ts'
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
+import { run, TERMINAL } from './fake-io.ts'
 import { FakeKafka } from './fake-kafka.ts'
 
 const LEAVES = [
@@ -155,5 +155,23 @@ describe('completion', () => {
 
   it.each(['bash', 'zsh', 'fish'])('has a script for %s', async shell => {
     expect((await run(['completion', shell])).stdout.toString()).toContain('streambus complete --')
+  })
+})
+
+describe('a suggested command', () => {
+  it('is followed by the connection options that it needs, but only on a terminal', async () => {
+    const kafka = await FakeKafka.start()
+    onTestFinished(() => kafka.stop())
+    const args = ['topic', 'describe', 'missing']
+    const connection = ['-b', kafka.bootstrap, '-X', 'security.protocol=PLAINTEXT']
+    const { stderr } = await run([...args, ...connection], TERMINAL)
+    expect(stderr).toContain(`against this cluster, add: --bootstrap ${kafka.bootstrap} -X …\n`)
+    for (const outcome of [
+      await run([...args, ...connection]),
+      await run([...args, ...connection, '--json'], TERMINAL),
+      await run(args, { ...TERMINAL, env: { STREAMBUS_BOOTSTRAP: kafka.bootstrap } }),
+      await run(['topic', 'list', ...connection], TERMINAL)
+    ])
+      expect(outcome.stderr).not.toContain('against this cluster')
   })
 })
