@@ -170,7 +170,10 @@ function printStart({ stdout }: Io, { saved, plan, layout }: RestoredCluster<Clu
     saved.cut === undefined
       ? startHint(directories)
       : `${startHint(directories, plan.users.has(ADMIN))} ${NEW_STORE_FLAG}`
-  if (brokerIds.length === 1) return stdout.line(hintFor(roots))
+  if (brokerIds.length === 1) {
+    stdout.line(hintFor(roots))
+    return stdout.line('if the broker is embedded, start its application instead')
+  }
   if (startsTogether(layout)) return stdout.line(`${hintFor(roots)} --brokers ${brokerIds.length}`)
   for (const directories of logDirs.values()) stdout.line(`${hintFor(directories)} --join HOST:PORT,…`)
   stdout.line(`--join lists each broker's cluster.listener; the other brokers wait for broker ${plan.founder.nodeId}`)
