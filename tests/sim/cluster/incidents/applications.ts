@@ -26,6 +26,8 @@ export class Applications {
   readonly consumer: Application
   /** The time that the consumer takes for each fetched batch. */
   processingMs = 0
+  /** Unless it is 0, the consumer retries its first record for this long, and then fails. */
+  crashAfterMs = 0
   readonly #cluster: SimCluster
   readonly #partitions: readonly number[]
   /** By partition: since when a write has been unacknowledged, and the acknowledged records that are not yet read. */
@@ -100,6 +102,7 @@ export class Applications {
         makeDeliver:
           ranges =>
           async ({ partition, next }) => {
+            if (this.crashAfterMs > 0) await this.#crash()
             if (this.processingMs > 0) await sleep(clock, this.processingMs)
             Object.assign(ranges.get(partition) ?? {}, { next })
             this.#readOffsets.set(partition, Math.max(next, this.#readOffsets.get(partition) ?? 0))
@@ -109,6 +112,12 @@ export class Applications {
       hasFailed = true
       await sleep(clock, 1_000)
     }
+  }
+
+  /** The deploy that repairs the consumer ends its retries early. */
+  async #crash(): Promise<never> {
+    for (let waitedMs = 0; waitedMs < this.crashAfterMs; waitedMs += 500) await sleep(this.consumer.process.clock, 500)
+    throw new Error('the handler has failed')
   }
 
   async #watch(): Promise<void> {

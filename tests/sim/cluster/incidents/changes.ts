@@ -19,6 +19,8 @@ export interface Changed {
   readonly brokers?: readonly number[]
   readonly names?: readonly string[]
   readonly setting?: string
+  /** Undoes the change, as an operator would in response to the incident. */
+  readonly repair?: () => unknown
 }
 
 type Role = 'producer' | 'consumer'
@@ -30,6 +32,24 @@ function onBroker(change: (scene: Scene) => unknown): Change {
 
 function onLink(change: (cluster: SimCluster, from: string, to: string) => unknown): Change {
   return async ({ cluster, id, other }) => (change(cluster, nameOf(id), nameOf(other)), { brokers: [id, other] })
+}
+
+function repairedBy(repair: (scene: Scene) => unknown, change: Change): Change {
+  return async scene => ({ ...(await change(scene)), repair: () => repair(scene) })
+}
+
+function stopped(how: 'graceful' | 'kill' | 'power'): Change {
+  return repairedBy(
+    ({ cluster, id }) => cluster.start(id),
+    onBroker(({ cluster, id }) => cluster.stop(how, id))
+  )
+}
+
+function consumerSetting(name: 'processingMs' | 'crashAfterMs', values: readonly number[]): Change {
+  return repairedBy(
+    ({ applications }) => (applications[name] = 0),
+    onApplication('consumer', (_, { applications, cluster }) => (applications[name] = cluster.random.pick(values)))
+  )
 }
 
 function namesOf(applications: Applications, role: Role): string[] {
@@ -74,9 +94,9 @@ async function starve({ cluster, id }: Scene): Promise<void> {
 const DELAYS_MS = [100, 200, 400, 900, 2_500]
 
 export const CHANGES: Readonly<Record<string, Change>> = {
-  shutdown: onBroker(({ cluster, id }) => cluster.stop('graceful', id)),
-  kill: onBroker(({ cluster, id }) => cluster.stop('kill', id)),
-  'power loss': onBroker(({ cluster, id }) => cluster.stop('power', id)),
+  shutdown: stopped('graceful'),
+  kill: stopped('kill'),
+  'power loss': stopped('power'),
   pause: onBroker(({ cluster, id }) => cluster.pause(id)),
   'CPU limit': onBroker(scene => void starve(scene)),
   'clock skew': onBroker(({ cluster, id }) => cluster.machine(id).setClockSkew(cluster.random.pick([-9e6, 9e6]))),
@@ -101,9 +121,8 @@ export const CHANGES: Readonly<Record<string, Change>> = {
   'firewall for the producer': blockedFromBroker('producer'),
   'firewall for the consumer': blockedFromBroker('consumer'),
   'paused consumer': onApplication('consumer', ({ process }) => process.clock.pause()),
-  'slow consumer': onApplication('consumer', (_, { applications, cluster }) => {
-    applications.processingMs = cluster.random.pick([8_000, 20_000, 100_000])
-  }),
+  'slow consumer': consumerSetting('processingMs', [8_000, 20_000, 100_000]),
+  'crashing consumer': consumerSetting('crashAfterMs', [1_000, 5_000, 15_000]),
   'producer clock': onApplication('producer', ({ process }) => (process.clock.skewMs = 86_400_000)),
   'producer quota': quota('producer'),
   'consumer quota': quota('consumer'),

@@ -1,4 +1,5 @@
 // Makes one harmful change to a healthy cluster. If its applications then keep suffering, there must be an incident.
+// Its repair must open no other incident.
 import { type Incident, identityOf } from '@streambus/diagnosis'
 import { shuffled } from '../../kit/random.ts'
 import { holds } from '../../kit/violation.ts'
@@ -29,6 +30,8 @@ class IncidentRun {
   readonly #cluster: SimCluster
   /** The first incident of each broker that has reported one, in the order of their times. */
   readonly #firsts = new Map<number, { readonly incident: Incident; readonly atMs: number }>()
+  /** By identity, the first sighting of each incident. */
+  readonly #sightings = new Map<string, { readonly incident: Incident; readonly atMs: number }>()
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster
@@ -52,6 +55,20 @@ class IncidentRun {
     const changed = await change({ cluster, applications, topic, id, other })
     await cluster.sleep(RUN_MS)
     this.#judge(name, changed, applications.suffering(changedMs))
+    if (changed.repair !== undefined) await this.#checkRepair(name, changed.repair, applications)
+  }
+
+  async #checkRepair(name: string, repair: () => unknown, applications: Applications): Promise<void> {
+    const cluster = this.#cluster
+    cluster.trace.add('REPAIR')
+    await repair()
+    const repairedMs = cluster.nowMs
+    await cluster.sleep(DEADLINE_MS)
+    this.counts.set('repairs', 1)
+    // The diagnosis may be one poll behind the applications.
+    const lastWindow = Math.max(repairedMs / WINDOW_MS, ...applications.suffering(repairedMs).keys())
+    const late = [...this.#sightings.values()].find(({ atMs }) => atMs > (lastWindow + 1) * WINDOW_MS)
+    holds(late === undefined, 'FALSE_ALARM', () => `after the repair of "${name}": ${JSON.stringify(late)}`)
   }
 
   #judge(name: string, changed: Changed, suffering: ReadonlyMap<number, string>): void {
@@ -86,6 +103,8 @@ class IncidentRun {
         if (text !== previous) cluster.trace.add(`DIAGNOSIS of n${id}: ${text} ${JSON.stringify(incident?.evidence)}`)
         previous = text
         if (incident !== undefined && !this.#firsts.has(id)) this.#firsts.set(id, { incident, atMs: cluster.nowMs })
+        for (const each of copy?.incidents ?? [])
+          this.#sightings.getOrInsert(identityOf(each), { incident: each, atMs: cluster.nowMs })
       })
     }
   }
