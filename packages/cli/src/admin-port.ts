@@ -135,7 +135,7 @@ async function reachableAdminPort(brokerAddress: Address, listener: string | typ
   if (listener === DENIED) {
     return unavailablePort(
       `is unknown without --admin: reading ${LISTENER_SETTING} requires the DescribeConfigs ACL on the cluster`,
-      "use an administrator's login, such as the broker's .secure/admin.properties as --command-config"
+      "use an administrator's login, such as the broker's .secure/admin.properties"
     )
   }
   if (listener === null) return unavailablePort('is unknown: the broker reports none (Apache Kafka has no admin port)')

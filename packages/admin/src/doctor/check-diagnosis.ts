@@ -2,6 +2,7 @@
 import { counted, formatDuration } from '@streambus/base/format'
 import { currentFindings, currentSeverity, type Finding, unmeasuredBrokersOf } from '@streambus/diagnosis'
 import { eventLine } from '@streambus/diagnosis/history'
+import { LoginRequiredError } from '../monitoring/admin-http.ts'
 import { type AdminDiagnosis, type AdminIncident, incidentAgeMs } from '../monitoring/diagnosis.ts'
 import { type CheckResult, failed, ok, skipped, warning } from './check-result.ts'
 import type { DoctorFacts } from './facts.ts'
@@ -17,7 +18,9 @@ export function checkDiagnosis({ admin, adminRemedy }: DoctorFacts): CheckResult
     return [skipped(CHECK, 'requires the admin port; see the check "admin port"')]
   }
   const { value, error } = admin.diagnosis
-  if (error !== null) return [warning(CHECK, `unavailable: ${error.message}`, 'try the admin port of another broker')]
+  const remedy =
+    error instanceof LoginRequiredError ? "use an administrator's login" : 'try the admin port of another broker'
+  if (error !== null) return [warning(CHECK, `unavailable: ${error.message}`, remedy)]
   if (value === null) return [skipped(CHECK, 'the broker runs a release without the diagnosis')]
   const { findings, missingBrokers, omittedFindings, hints = [] } = value
   const unmeasuredBrokers = unmeasuredBrokersOf(value)

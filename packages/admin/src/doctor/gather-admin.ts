@@ -1,6 +1,6 @@
 // Collects facts for `doctor` from a broker's admin port: its health and two scrapes of its metrics.
 import type { Clock } from '@streambus/base'
-import { type AdminAddress, getJson, requestJson } from '../monitoring/admin-http.ts'
+import { type AdminAddress, getJson, LoginRequiredError, requestJson } from '../monitoring/admin-http.ts'
 import { listAdminClients } from '../monitoring/clients.ts'
 import { readDiagnosis } from '../monitoring/diagnosis.ts'
 import { listAdminGroups } from '../monitoring/groups.ts'
@@ -8,6 +8,7 @@ import type { TimedScrape } from '../monitoring/metrics.ts'
 import { FRESH_SCRAPE_TIMEOUT_MS, takeNewerScrape, takeScrape } from '../monitoring/scrape.ts'
 import {
   type AdminFacts,
+  type Attempt,
   attempt,
   type GroupFacts,
   type HealthFacts,
@@ -29,15 +30,19 @@ export interface AdminOptions {
 /** Reads the broker's health, its ports, the diagnosis and two scrapes of its metrics. Never rejects. */
 export async function gatherAdmin(options: AdminOptions): Promise<AdminFacts> {
   const { address, clock, limitMs, intervalMs } = options
+  const limit = { clock, limitMs: 2 * limitMs }
+  const firstLogin = attempt('/api/v1/cluster', () => portsOf(options), limit)
+  // A few rejected logins block this machine's address, for administrators too. So try the login only once.
+  const afterLogin = async <Value>(path: string, read: () => Promise<Value>): Promise<Attempt<Value>> => {
+    const { error } = await firstLogin
+    return error instanceof LoginRequiredError ? { value: null, error } : attempt(path, read, limit)
+  }
   const [health, ports, diagnosis, remote, clients, metrics] = await Promise.all([
-    attempt('/health', () => healthOf(options), { clock, limitMs: 2 * limitMs }),
-    attempt('/api/v1/cluster', () => portsOf(options), { clock, limitMs: 2 * limitMs }),
-    attempt('/api/v1/diagnosis', () => readDiagnosis({ address, timeoutMs: limitMs }), { clock, limitMs: 2 * limitMs }),
-    attempt(REMOTE_PATH, () => remoteOf(options), { clock, limitMs: 2 * limitMs }),
-    attempt('/api/v1/clients', () => listAdminClients({ address, timeoutMs: limitMs }), {
-      clock,
-      limitMs: 2 * limitMs
-    }),
+    attempt('/health', () => healthOf(options), limit),
+    firstLogin,
+    afterLogin('/api/v1/diagnosis', () => readDiagnosis({ address, timeoutMs: limitMs })),
+    afterLogin(REMOTE_PATH, () => remoteOf(options)),
+    afterLogin('/api/v1/clients', () => listAdminClients({ address, timeoutMs: limitMs })),
     attempt('/metrics', () => metricsOf(options), {
       clock,
       limitMs: 2 * limitMs + intervalMs + FRESH_SCRAPE_TIMEOUT_MS
@@ -45,7 +50,7 @@ export async function gatherAdmin(options: AdminOptions): Promise<AdminFacts> {
   ])
   const facts = { address, health, ports, diagnosis, remote, clients, metrics }
   if (diagnosis.value !== null || diagnosis.error !== null) return facts
-  return { ...facts, groups: await attempt('/api/v1/groups', () => groupsOf(options), { clock, limitMs: 2 * limitMs }) }
+  return { ...facts, groups: await attempt('/api/v1/groups', () => groupsOf(options), limit) }
 }
 
 async function groupsOf({ address, limitMs: timeoutMs }: AdminOptions): Promise<GroupFacts | null> {

@@ -13,6 +13,9 @@ export class UnreachableError extends Error {
   override readonly name = 'UnreachableError'
 }
 
+/** The admin port responded with HTTP 401. */
+export class LoginRequiredError extends UnreachableError {}
+
 /** An admin port's address and the credentials for it. */
 export interface AdminAddress extends Address {
   /** True for HTTPS. If unset, an HTTPS port redirects the first request. */
@@ -47,8 +50,11 @@ function parse(text: string, address: AdminAddress, path: string): unknown {
 export async function getText(address: AdminAddress, path: string, timeoutMs: number): Promise<string> {
   const { status, text } = await exchange(address, { path }, timeoutMs)
   if (status !== 401) return text
-  throw new UnreachableError(
-    `the admin port ${formatAddress(address)} requires a user listed in admin.users: pass --command-config FILE, or -X sasl.username=… and -X sasl.password=…`
+  const detail = address.security?.login
+    ? 'this login is not listed there, or its password is wrong'
+    : 'pass --command-config FILE, or -X sasl.username=… and -X sasl.password=…'
+  throw new LoginRequiredError(
+    `the admin port ${formatAddress(address)} requires a user listed in admin.users: ${detail}`
   )
 }
 

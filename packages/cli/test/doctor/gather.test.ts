@@ -66,6 +66,19 @@ describe('gathering', () => {
     expect(admin?.metrics.error).not.toBeNull()
   })
 
+  it('sends a rejected login only once to the routes that require one', async () => {
+    const paths: string[] = []
+    const admin = await listening(
+      http.createServer((request, response) => {
+        paths.push(request.url ?? '')
+        response.writeHead(401).end('{}')
+      })
+    )
+    const facts = await gather({ ...OPTIONS, bootstrap: [], admin })
+    expect(paths.filter(path => path.startsWith('/api/'))).toHaveLength(1)
+    expect(facts.admin?.diagnosis?.error?.message).toContain('admin.users')
+  })
+
   it('distinguishes a TLS port from one that closes the connection', async () => {
     // Without a certificate the handshake fails, but its alert still identifies TLS.
     const encrypted = await listening(tls.createServer().on('tlsClientError', () => {}))
