@@ -1,5 +1,5 @@
 // Defines the global options, and runs one command line from its arguments to the exit code.
-import { byPlatform, shellWord } from '@streambus/base/format'
+import { byPlatform } from '@streambus/base/format'
 import { Command, CommanderError } from 'commander'
 import { collect, type Definition, examples, milliseconds } from './definitions/define.ts'
 import { defineStart } from './definitions/start.ts'
@@ -11,7 +11,7 @@ import { fitHelp } from './output/wrap.ts'
 import { packageVersion } from './version.ts'
 
 const DEFAULT_TIMEOUT_MS = 30_000
-const CONNECTION_FLAGS = { bootstrap: '--bootstrap', admin: '--admin', commandConfig: '--command-config' }
+const CONNECTION_FLAGS = { bootstrap: '--bootstrap', admin: '--admin', commandConfig: '--command-config', X: '-X' }
 
 /** Runs one command line (without node and script). Never throws; resolves to the exit code. */
 export async function runCli(args: readonly string[], io: Io): Promise<number> {
@@ -22,7 +22,7 @@ export async function runCli(args: readonly string[], io: Io): Promise<number> {
   else (await import('./definitions/all.ts')).defineAll(definition)
   enforceStrictOptions(definition.program, args)
   const exitCode = await runCommand(args, definition)
-  noteConnectionOptions(definition)
+  if (exitCode !== ExitCode.unreachable) noteConnectionOptions(definition)
   // A short output is still buffered, so its write error appears only on flush.
   await io.stdout.flushed()
   const { failure } = io.stdout
@@ -48,14 +48,12 @@ async function runCommand(args: readonly string[], definition: Definition): Prom
 
 /** Messages suggest commands without the connection options, so a pasted one would go to the default cluster. */
 function noteConnectionOptions({ io: { stdout, stderr }, program }: Definition): void {
-  const options = program.opts<Record<string, string | undefined>>()
-  if (!stderr.isTty || options['json'] || !(stdout.hasSuggestedCommand || stderr.hasSuggestedCommand)) return
-  const given = Object.entries(CONNECTION_FLAGS)
-    .filter(([name]) => program.getOptionValueSource(name) === 'cli')
-    .map(([name, flag]) => `${flag} ${shellWord(options[name] ?? '')}`)
-  // These settings may contain a password.
-  if (options['X'] !== undefined) given.push('-X …')
-  if (given.length > 0) stderr.line(`To run a suggested command against this cluster, add: ${given.join(' ')}`)
+  if (!stderr.isTty || program.opts()['json'] || !(stdout.hasSuggestedCommand || stderr.hasSuggestedCommand)) return
+  // The values may contain passwords.
+  const flags = Object.entries(CONNECTION_FLAGS).flatMap(([name, flag]) =>
+    program.getOptionValueSource(name) === 'cli' ? flag : []
+  )
+  if (flags.length > 0) stderr.line(`Repeat ${flags.join(' and ')} in a suggested command that uses this cluster.`)
 }
 
 async function report({ io, program }: Definition, error: unknown): Promise<number> {

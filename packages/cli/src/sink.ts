@@ -4,8 +4,8 @@ import { Writable } from 'node:stream'
 
 const DEFAULT_ROWS = 24
 const DEFAULT_COLUMNS = 80
-/** A wrapped line may end after the program's name. */
-const SUGGESTED_COMMAND = /\bstreambus( |$)/
+/** A command in a message follows a backquote, a colon, or one of these words. A wrapped line may end inside it. */
+const SUGGESTED_COMMAND = /(`|(:|run|see|until) )streambus( |$)|^ *streambus [a-z]/
 
 /**
  * After EPIPE (`… | head`), writes are dropped and `isBroken` is true, which is not an error. Any other write error is

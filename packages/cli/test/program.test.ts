@@ -165,13 +165,14 @@ describe('a suggested command', () => {
     const args = ['topic', 'describe', 'missing']
     const connection = ['-b', kafka.bootstrap, '-X', 'security.protocol=PLAINTEXT']
     const { stderr } = await run([...args, ...connection], TERMINAL)
-    expect(stderr).toContain(`against this cluster, add: --bootstrap ${kafka.bootstrap} -X …\n`)
+    expect(stderr).toContain('Repeat --bootstrap and -X in a suggested command')
     for (const outcome of [
       await run([...args, ...connection]),
       await run([...args, ...connection, '--json'], TERMINAL),
       await run(args, { ...TERMINAL, env: { STREAMBUS_BOOTSTRAP: kafka.bootstrap } }),
-      await run(['topic', 'list', ...connection], TERMINAL)
+      await run(['topic', 'list', ...connection], TERMINAL),
+      await run(['completion', 'bash', ...connection], TERMINAL)
     ])
-      expect(outcome.stderr).not.toContain('against this cluster')
+      expect(outcome.stderr).not.toContain('suggested command')
   })
 })
