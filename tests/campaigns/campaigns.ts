@@ -89,6 +89,9 @@ const BUSY: readonly Campaign[] = [
   { name: 'upgrade --only 569c946b7', ...UPGRADE, seconds: 900 },
   { name: 'upgrade --only c99f6859b', ...UPGRADE, seconds: 900, inputs: VERSIONED },
   { name: 'upgrade --only 58bd6e9,88e3a8f7', ...UPGRADE, seconds: 1_200, inputs: VERSIONED },
+  { name: 'migration --kafka 2.8.2', ...MIGRATION, inputs: MIRRORED },
+  { name: 'migration --kafka 3.9.1', ...MIGRATION, inputs: MIRRORED },
+  { name: 'migration --kafka 4.3.1', ...MIGRATION, inputs: MIRRORED },
   { name: 'planted', seconds: 1_800, smoke: '--only 23', inputs: MUTATED },
   // Its seeds are fixed, because other seeds may miss a mutant without any fault in the broker.
   {
@@ -215,9 +218,6 @@ const SHARING: readonly Campaign[] = [
   },
   { name: 'kafka-suites', args: '--seed SEED --kills SIZE', seconds: 240, size: [2, 2], needs: JAVA },
   { name: 'security', seconds: 40, needs: [...JAVA, 'keytool'] },
-  { name: 'migration --kafka 2.8.2', ...MIGRATION, inputs: MIRRORED },
-  { name: 'migration --kafka 3.9.1', ...MIGRATION, inputs: MIRRORED },
-  { name: 'migration --kafka 4.3.1', ...MIGRATION, inputs: MIRRORED },
   {
     name: 'migration --mirror-maker',
     args: '--seed SEED',
