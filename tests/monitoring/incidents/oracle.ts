@@ -167,7 +167,8 @@ function checkIncident(
       if (foundAt !== null && at > deadline && expected.transient !== true) problems.add('the finding disappeared')
     } else if (at < symptomAt) problems.add(`finding before the symptom: ${describe(first)}`)
     else if (isTrue(first)) foundAt ??= at
-    else problems.add(`wrong first finding: ${describe(first)}`)
+    else if (foundAt !== null || first.cause !== expected.precededBy)
+      problems.add(`wrong first finding: ${describe(first)}`)
     if (at > deadline) for (const other of others) problems.add(`second top-level finding: ${describe(other)}`)
   }
   if (foundAt === null || foundAt > deadline) problems.add(`the true cause was not named within ${allowedSeconds} s`)

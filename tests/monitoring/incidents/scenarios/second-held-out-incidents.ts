@@ -254,12 +254,29 @@ export const SECOND_HELD_OUT_INCIDENTS: readonly Scenario[] = [
     summary: 'Clients cannot reach one broker. The other brokers can, so it remains the leader of its partitions.',
     ...REPLICATED,
     cluster: { faults: ['network'] },
+    // These ids hash to consecutive partitions, so each broker coordinates one of the groups.
+    clients: {
+      ...REPLICATED.clients,
+      ...Object.fromEntries(
+        [1, 2, 3, 4, 5].map(n => [
+          n === 1 ? 'reader' : `reader-${n}`,
+          { ...REPLICATED.clients.reader, group: `group-${n}` }
+        ])
+      )
+    },
     script: fault(cluster => {
       const port = Number(cluster.addresses()[2]?.split(':')[1])
       cluster.network?.cut([{ from: OUTSIDE, to: 3 }], port)
     }),
     proof: ({ recent }) => recent('writer.error._MSG_TIMED_OUT') > 0 && recent('writer.acked') > 0,
-    expect: { symptom: 'fault', cause: 'listener-unreachable', subject: 'broker:3', unavailable: true }
+    expect: {
+      symptom: 'fault',
+      cause: 'listener-unreachable',
+      subject: 'broker:3',
+      // The missing commits show at once, but clients look for the broker only after their request timeout.
+      precededBy: 'consumer-not-committing',
+      unavailable: true
+    }
   },
   {
     name: 'broker-link-down',

@@ -210,7 +210,9 @@ export class DiagnosisService {
     const lostIds = brokers
       .filter(({ id, state }) => state === 'failed' || (state === 'live' && unreachable.includes(id)))
       .map(({ id }) => id)
-    const observations = findings.map(each => withLostReplicas(each, parts.controller.image, lostIds))
+    const observations = findings.map(each =>
+      withReaderTopics(withLostReplicas(each, parts.controller.image, lostIds), parts.controller.image, findings)
+    )
     const incidents = this.#tracker.update(observations, time, finding =>
       isInfrastructure(finding) ? finding.brokers.some(id => silentIds.includes(id)) : isUnsettled
     )
@@ -276,13 +278,30 @@ export class DiagnosisService {
 
 /** Adds to a group's finding the lost brokers that its consumers may be waiting for: a leader, or the coordinator. */
 function withLostReplicas(finding: Observation, image: MetadataImage, lostIds: readonly number[]): Observation {
-  const { subject, record, cause } = finding
-  if (subject.kind !== 'group') return finding
-  const partitions = record === null ? [] : [image.topicByName(record.topic)?.partitions[record.partition]]
+  if (finding.subject.kind !== 'group') return finding
+  const partitions = partitionsUsedBy(finding, image, COORDINATOR_STALLS.includes(finding.cause))
+  return { ...finding, brokers: lostIds.filter(id => partitions.some(each => each.replicas.includes(id))) }
+}
+
+/**
+ * Adds to the finding of an unreachable broker the topics of the readers that need it as a leader or coordinator, so
+ * that it explains their findings. A consumer whose coordinator is silent may send no request that shows the link.
+ */
+function withReaderTopics(finding: Observation, image: MetadataImage, all: readonly Observation[]): Observation {
+  if (finding.cause !== 'listener-unreachable' || !isInfrastructure(finding)) return finding
+  const readers = all.filter(
+    each => isReader(each) && partitionsUsedBy(each, image, true).some(({ leader }) => finding.brokers.includes(leader))
+  )
+  return { ...finding, topics: [...new Set([finding, ...readers].flatMap(({ topics }) => topics))] }
+}
+
+/** The partition at which a reader waits, and optionally that of its coordinator. */
+function partitionsUsedBy({ subject, record }: Observation, image: MetadataImage, withCoordinator: boolean) {
   const offsetsPartitions = image.topicByName(OFFSETS_TOPIC)?.partitions ?? []
-  if (COORDINATOR_STALLS.includes(cause))
-    partitions.push(offsetsPartitions[partitionFor(subject.name, offsetsPartitions.length)])
-  return { ...finding, brokers: lostIds.filter(id => partitions.some(each => each?.replicas.includes(id))) }
+  return [
+    record && image.topicByName(record.topic)?.partitions[record.partition],
+    withCoordinator && offsetsPartitions[partitionFor(subject.name, offsetsPartitions.length)]
+  ].flatMap(each => each || [])
 }
 
 function inSyncLeadersOf(image: MetadataImage, id: number): number[] {

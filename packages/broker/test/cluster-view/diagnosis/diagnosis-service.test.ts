@@ -26,7 +26,12 @@ function setUp(groupCount = 0) {
   }
   const cluster = () => ({ controllerId: 1, brokers: [{ id: 1 }] })
   const brokers = new Map<number, object>([[1, {}]])
-  const topicByName = () => ({ partitions: [{ replicas: [1, 2] }, { replicas: [1] }] })
+  const topicByName = () => ({
+    partitions: [
+      { replicas: [1, 2], leader: 2 },
+      { replicas: [1], leader: 1 }
+    ]
+  })
   const errors = new LastError(clock)
   const options = {
     clock,
@@ -193,4 +198,19 @@ test('a failed broker explains the missing commits of a group that it may have c
     { cause: 'broker-down', consequences: [{ subject: { name: '0' } }] },
     { subject: { name: '1' } }
   ])
+})
+
+test.each([
+  ['the coordinator', 'g1', null, 1],
+  ['the leader', 'g0', { topic: 't', partition: 0, offset: 0 }, 1],
+  ['neither', 'g0', { topic: 't', partition: 1, offset: 0 }, 2]
+])('an unreachable broker that is %s of a stopped group', async (_, name, record, incidentCount) => {
+  const { run, gatheredFindings } = setUp()
+  const texts = { title: '', evidence: [], next: '' }
+  const value = [
+    finding({ ...texts, cause: 'listener-unreachable', subject: { kind: 'broker', name: '2' }, brokers: [2] }),
+    finding({ ...texts, cause: 'consumer-stopped', subject: { kind: 'group', name }, topics: ['t'], record })
+  ]
+  gatheredFindings.mockResolvedValue({ value, missingBrokers: [] })
+  expect((await run(30))?.incidents).toHaveLength(incidentCount)
 })
