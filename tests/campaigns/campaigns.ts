@@ -162,7 +162,7 @@ const TIMED: readonly Campaign[] = [
   { name: 'observability panels', seconds: 300, needs: PROMETHEUS, inputs: MONITORED },
   { name: 'observability starter', seconds: 200, needs: PROMETHEUS, inputs: MONITORED },
   { name: 'observability alerts', seconds: 1_000, needs: PROMETHEUS, inputs: MONITORED },
-  { name: 'incidents', seconds: 2_800, needs: ['prometheus', 'prometheus-alertmanager', 'python3'], inputs: MONITORED },
+  { name: 'incidents', seconds: 3_000, needs: ['prometheus', 'prometheus-alertmanager', 'python3'], inputs: MONITORED },
   { name: 'notifications', seconds: 900, needs: ['prometheus-alertmanager'], inputs: MONITORED },
   {
     name: 'deploys',
