@@ -1,5 +1,6 @@
 // Collects facts for `doctor` from a broker's admin port: its health and two scrapes of its metrics.
 import type { Clock } from '@streambus/base'
+import { waitAtMost } from '@streambus/base/wait'
 import { type AdminAddress, getJson, LoginRequiredError, requestJson } from '../monitoring/admin-http.ts'
 import { listAdminClients } from '../monitoring/clients.ts'
 import { readDiagnosis } from '../monitoring/diagnosis.ts'
@@ -17,6 +18,8 @@ import {
 } from './facts.ts'
 
 const REMOTE_PATH = '/api/v1/remote-storage'
+/** A login is rejected within this time. A slower response waits for a broker that hangs. */
+const REJECTION_MS = 1_000
 
 export interface AdminOptions {
   readonly address: AdminAddress
@@ -32,9 +35,9 @@ export async function gatherAdmin(options: AdminOptions): Promise<AdminFacts> {
   const { address, clock, limitMs, intervalMs } = options
   const limit = { clock, limitMs: 2 * limitMs }
   const firstLogin = attempt('/api/v1/cluster', () => portsOf(options), limit)
-  // A few rejected logins block this machine's address, for administrators too. So try the login only once.
+  // A few rejected logins block this machine's address, for administrators too. So try one API route first.
   const afterLogin = async <Value>(path: string, read: () => Promise<Value>): Promise<Attempt<Value>> => {
-    const { error } = await firstLogin
+    const { error } = (await waitAtMost(clock, REJECTION_MS, firstLogin)) ?? {}
     return error instanceof LoginRequiredError ? { value: null, error } : attempt(path, read, limit)
   }
   const [health, ports, diagnosis, remote, clients, metrics] = await Promise.all([
