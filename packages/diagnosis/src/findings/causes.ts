@@ -11,6 +11,8 @@ export type Resource =
   /** Some stored records cannot be read or uploaded. */
   | 'records'
   | 'broker'
+  /** The clients' path to a broker. */
+  | 'listener'
   | 'connections'
   | 'topic'
   /** The topics that a group or a transaction writes, including that of its coordinator. */
@@ -45,10 +47,10 @@ const REFUSED = { impairs: ['requests', 'process'] } as const
 const REJECTED = { impairs: ['process'] } as const
 const MEMBERSHIP = { impairs: ['process'], needs: ['quorum', 'requests'] } as const
 const CHURN = { needs: ['process'] } as const
-const ABSENT = { needs: ['topic', 'requests'] } as const
+const ABSENT = { needs: ['listener', 'topic', 'requests'] } as const
 /** The hold time lets a client's finding, which takes longer to establish, appear first and explain the lag. */
-const BEHIND = { holdSeconds: 8, needs: ['quorum', 'topic', 'requests'] } as const
-/** A reader's finding lists only brokers that are lost, so a broker that is merely busy does not explain a stall. */
+const BEHIND = { holdSeconds: 8, needs: ['quorum', 'listener', 'topic', 'requests'] } as const
+/** A reader's finding lists only lost or unreachable brokers, so a merely busy one does not explain a stall. */
 const STALLED = { needs: [...BEHIND.needs, 'broker'] } as const
 const UNCOMMITTED = { needs: [...STALLED.needs, 'writes'] } as const
 const OUTCOME = { isOutcome: true } as const
@@ -107,7 +109,7 @@ const TRAITS = {
   'connection-churn': CHURN,
   'connection-leak': { impairs: ['connections'] },
   'connections-exhausted': { holdSeconds: 35, impairs: ['broker'], needs: ['connections'] },
-  'listener-unreachable': { ...ON_BROKERS, impairs: ['requests', 'topic'] },
+  'listener-unreachable': { ...ON_BROKERS, impairs: ['listener', 'requests', 'topic'] },
   'probe-isolated': ON_BROKERS,
 
   'transaction-hanging': { impairs: ['transactions', 'topic'] },

@@ -24,6 +24,7 @@ const SHARES: Readonly<Record<Resource, Test>> = {
   availability: always,
   records: always,
   broker: shareBroker,
+  listener: shareBroker,
   connections: shareBroker,
   topic: shareTopic,
   transactions: shareTopic,

@@ -210,9 +210,10 @@ export class DiagnosisService {
     const lostIds = brokers
       .filter(({ id, state }) => state === 'failed' || (state === 'live' && unreachable.includes(id)))
       .map(({ id }) => id)
-    const observations = findings.map(each =>
-      withReaderTopics(withLostReplicas(each, parts.controller.image, lostIds), parts.controller.image, findings)
-    )
+    const cutOffIds = findings
+      .filter(each => each.cause === 'listener-unreachable' && each.severity === 'critical' && isInfrastructure(each))
+      .flatMap(each => each.brokers)
+    const observations = findings.map(each => withMissingBrokers(each, parts.controller.image, lostIds, cutOffIds))
     const incidents = this.#tracker.update(observations, time, finding =>
       isInfrastructure(finding) ? finding.brokers.some(id => silentIds.includes(id)) : isUnsettled
     )
@@ -276,32 +277,26 @@ export class DiagnosisService {
   }
 }
 
-/** Adds to a group's finding the lost brokers that its consumers may be waiting for: a leader, or the coordinator. */
-function withLostReplicas(finding: Observation, image: MetadataImage, lostIds: readonly number[]): Observation {
-  if (finding.subject.kind !== 'group') return finding
-  const partitions = partitionsUsedBy(finding, image, COORDINATOR_STALLS.includes(finding.cause))
-  return { ...finding, brokers: lostIds.filter(id => partitions.some(each => each.replicas.includes(id))) }
-}
-
 /**
- * Adds to the finding of an unreachable broker the topics of the readers that need it as a leader or coordinator, so
- * that it explains their findings. A consumer whose coordinator is silent may send no request that shows the link.
+ * Adds to a reader's finding the leader and the coordinator for which its clients may be waiting: a broker that is
+ * lost, or one that clients cannot reach (`cutOffIds`).
  */
-function withReaderTopics(finding: Observation, image: MetadataImage, all: readonly Observation[]): Observation {
-  if (finding.cause !== 'listener-unreachable' || !isInfrastructure(finding)) return finding
-  const readers = all.filter(
-    each => isReader(each) && partitionsUsedBy(each, image, true).some(({ leader }) => finding.brokers.includes(leader))
-  )
-  return { ...finding, topics: [...new Set([finding, ...readers].flatMap(({ topics }) => topics))] }
-}
-
-/** The partition at which a reader waits, and optionally that of its coordinator. */
-function partitionsUsedBy({ subject, record }: Observation, image: MetadataImage, withCoordinator: boolean) {
+function withMissingBrokers(
+  finding: Observation,
+  image: MetadataImage,
+  lostIds: readonly number[],
+  cutOffIds: readonly number[]
+): Observation {
+  const { subject, record, cause } = finding
+  if (!isReader(finding)) return finding
   const offsetsPartitions = image.topicByName(OFFSETS_TOPIC)?.partitions ?? []
-  return [
-    record && image.topicByName(record.topic)?.partitions[record.partition],
-    withCoordinator && offsetsPartitions[partitionFor(subject.name, offsetsPartitions.length)]
-  ].flatMap(each => each || [])
+  const coordinator = offsetsPartitions[partitionFor(subject.name, offsetsPartitions.length)]
+  const source = record === null ? undefined : image.topicByName(record.topic)?.partitions[record.partition]
+  const cutOff = cutOffIds.filter(id => id === source?.leader || id === coordinator?.leader)
+  // A lost broker's partitions have new leaders by now.
+  const stalled = COORDINATOR_STALLS.includes(cause) ? [source, coordinator] : [source]
+  const lost = lostIds.filter(id => stalled.some(each => each?.replicas.includes(id)))
+  return { ...finding, brokers: [...new Set([...(subject.kind === 'group' ? lost : finding.brokers), ...cutOff])] }
 }
 
 function inSyncLeadersOf(image: MetadataImage, id: number): number[] {

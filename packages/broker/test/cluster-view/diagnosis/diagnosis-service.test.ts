@@ -201,16 +201,29 @@ test('a failed broker explains the missing commits of a group that it may have c
 })
 
 test.each([
-  ['the coordinator', 'g1', null, 1],
-  ['the leader', 'g0', { topic: 't', partition: 0, offset: 0 }, 1],
-  ['neither', 'g0', { topic: 't', partition: 1, offset: 0 }, 2]
-])('an unreachable broker that is %s of a stopped group', async (_, name, record, incidentCount) => {
+  ['critical', ['coordinated', 'led']],
+  ['warning', []]
+])('a %s finding of an unreachable broker explains the stopped groups %j', async (severity, explained) => {
   const { run, gatheredFindings } = setUp()
   const texts = { title: '', evidence: [], next: '' }
+  const stopped = (title: string, name: string, partition: number) =>
+    finding({
+      ...texts,
+      title,
+      cause: 'consumer-stopped',
+      subject: { kind: 'group', name },
+      topics: ['t'],
+      record: { topic: 't', partition, offset: 0 }
+    })
+  const subject = { kind: 'broker', name: '2' } as const
   const value = [
-    finding({ ...texts, cause: 'listener-unreachable', subject: { kind: 'broker', name: '2' }, brokers: [2] }),
-    finding({ ...texts, cause: 'consumer-stopped', subject: { kind: 'group', name }, topics: ['t'], record })
+    { ...finding({ ...texts, cause: 'listener-unreachable', subject, brokers: [2] }), severity } as Finding,
+    // Broker 2 leads partition 0 of each topic, and so coordinates g1.
+    stopped('coordinated', 'g1', 1),
+    stopped('led', 'g2', 0),
+    stopped('unrelated', 'g0', 1)
   ]
   gatheredFindings.mockResolvedValue({ value, missingBrokers: [] })
-  expect((await run(30))?.incidents).toHaveLength(incidentCount)
+  const incident = (await run(30))?.incidents.find(each => each.subject.kind === 'broker')
+  expect([incident?.consequences.map(({ title }) => title), incident?.topics]).toEqual([explained, []])
 })
