@@ -14,6 +14,7 @@ const SMALL_DISK_BYTES = 48 << 20
 /** Above what the background traffic uses, but low enough for a scene to exceed. */
 export const CONNECTIONS_PER_IP_MAX = 60
 export const FETCH_SESSIONS_MAX = 16
+export const OUTPUT_BYTES_MAX = 32 << 20
 const ATTEMPTS_MAX = 5
 
 /** The environment of the scenes: a dedicated broker, and the services around it. */
@@ -61,6 +62,7 @@ const CONFIG = {
   'tracing.sample.ratio': '0.05',
   'max.connections.per.ip': String(CONNECTIONS_PER_IP_MAX),
   'max.incremental.fetch.session.cache.slots': String(FETCH_SESSIONS_MAX),
+  'output.bytes.max': String(OUTPUT_BYTES_MAX),
   'connections.max.idle.ms': '15000',
   'request.stall.ms': '1000',
   'metrics.topics.max': '8',

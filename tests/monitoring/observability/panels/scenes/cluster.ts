@@ -67,13 +67,14 @@ async function movePartition({ kafka, broker }: Stage): Promise<void> {
   const producer = kafka.producer()
   await producer.connect()
   // A fetch returns a whole batch, so only many batches are throttled.
-  for (let count = 0; count < 20; count++)
+  for (let count = 0; count < 10; count++)
     await producer.send({ topic: MOVED_TOPIC, messages: [{ value: Buffer.alloc(MOVED_BYTES_PER_SECOND / 2) }] })
   await producer.disconnect()
-  const throttle = ['--throttle', String(MOVED_BYTES_PER_SECOND)]
+  // Without --watch, the second reassignment would cancel the first.
+  const flags = ['--throttle', String(MOVED_BYTES_PER_SECOND), '--watch', '--yes']
   // The partition leaves the scraped broker, and returns to it.
   for (const brokers of ['2,3', '1'])
-    await mustRun(broker.bootstrap, ['cluster', 'reassign', MOVED_TOPIC, '--brokers', brokers, '--yes', ...throttle])
+    await mustRun(broker.bootstrap, ['cluster', 'reassign', MOVED_TOPIC, '--brokers', brokers, ...flags])
 }
 
 /** Writes so much metadata that a broker which is down needs a snapshot to catch up. */

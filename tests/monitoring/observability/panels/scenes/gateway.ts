@@ -3,15 +3,15 @@ import { once } from 'node:events'
 import http from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Scene } from '../scene.ts'
-import { repeatUntilCounted, type Stage } from '../stage.ts'
+import { OUTPUT_BYTES_MAX, repeatUntilCounted, type Stage } from '../stage.ts'
 
 const TOPIC = 'over-http'
 /** rate() needs a counter to rise between two scrapes, so the event that creates the series is not enough. */
 const ROUNDS = 4
 const PAUSE_MS = 1_000
 const LARGE_RECORD_BYTES = 8_000_000
-/** Their unread responses exceed the memory that the gateway allows for them. */
-const STALLED_READERS = 18
+/** Their unread responses exceed the memory limit, and the last one has to evict another. */
+const STALLED_READERS = Math.ceil(OUTPUT_BYTES_MAX / LARGE_RECORD_BYTES) + 1
 
 async function useGateway(stage: Stage): Promise<void> {
   const url = `${stage.broker.httpUrl}/topics/${TOPIC}`
@@ -21,8 +21,8 @@ async function useGateway(stage: Stage): Promise<void> {
     const text = await response.text()
     if (!response.ok) throw new Error(`POST ${url}: ${response.status} ${text}`)
   }
-  const get = async (accept: string): Promise<http.IncomingMessage> => {
-    const [response] = await once(http.get(url, { agent: false, headers: { accept } }), 'response')
+  const get = async (accept: string, from: number): Promise<http.IncomingMessage> => {
+    const [response] = await once(http.get(`${url}?from=${from}`, { agent: false, headers: { accept } }), 'response')
     // The gateway resets the connection of a client that does not read.
     responses.push(response.on('error', () => {}))
     return response
@@ -32,12 +32,13 @@ async function useGateway(stage: Stage): Promise<void> {
   const configEntries = [{ name: 'max.message.bytes', value: String(2 * LARGE_RECORD_BYTES) }]
   await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: 1, configEntries }] })
   try {
-    await post('x'.repeat(LARGE_RECORD_BYTES))
+    // Each reader gets a record of its own, because the readers of one record share its memory.
+    for (let offset = 0; offset < STALLED_READERS; offset++) await post('x'.repeat(LARGE_RECORD_BYTES))
     await repeatUntilCounted(stage, 'streambus_gateway_slow_readers_total', async () => {
-      for (let count = 0; count < STALLED_READERS; count++) await get('application/json')
+      for (let offset = 0; offset < STALLED_READERS; offset++) await get('application/json', offset)
       for (const response of responses.splice(0)) response.destroy()
     })
-    const stream = await get('text/event-stream')
+    const stream = await get('text/event-stream', STALLED_READERS)
     stream.resume()
     for (let round = 0; round < ROUNDS; round++) {
       await post(`round ${round}`)

@@ -31,7 +31,9 @@ async function runJobs({ broker: { bootstrap } }: Stage): Promise<void> {
       { action: 'accept', delay: 'soon' }
     ])
   }
+  await mustRun(bootstrap, ['queues', 'pause', 'kept'])
   await sleep(ROUND_MS)
+  await mustRun(bootstrap, ['queues', 'resume', 'kept'])
   for (const stop of stops) await stop()
 }
 
