@@ -9,7 +9,7 @@ import { queueScene } from './scenes/queues.ts'
 import { restartScenes } from './scenes/restarts.ts'
 import { schemaScenes } from './scenes/schemas.ts'
 import { securityScenes } from './scenes/security.ts'
-import { slowDiskScene, storageScenes } from './scenes/storage.ts'
+import { slowDiskScene, storageScenes, topicsScene } from './scenes/storage.ts'
 import { transactionScenes } from './scenes/transactions.ts'
 import type { Stage } from './stage.ts'
 
@@ -19,6 +19,8 @@ const PHASES: readonly (readonly Scene[])[] = [
   // The queue scene's commands would fail if the cluster scene killed their broker.
   [queueScene, gatewayScene],
   [crowdScene, ...adminScenes, ...schemaScenes],
+  // A topic that is created on the full disk would have no leader.
+  [topicsScene],
   storageScenes,
   [slowDiskScene, writeBehindScene],
   securityScenes

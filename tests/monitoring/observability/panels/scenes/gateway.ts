@@ -29,7 +29,11 @@ async function useGateway(stage: Stage): Promise<void> {
   }
   const admin = stage.kafka.admin()
   await admin.connect()
-  const configEntries = [{ name: 'max.message.bytes', value: String(2 * LARGE_RECORD_BYTES) }]
+  const configEntries = [
+    { name: 'max.message.bytes', value: String(2 * LARGE_RECORD_BYTES) },
+    // The topic may be placed on the small disk.
+    { name: 'compression.type', value: 'zstd' }
+  ]
   await admin.createTopics({ topics: [{ topic: TOPIC, numPartitions: 1, configEntries }] })
   try {
     // Each reader gets a record of its own, because the readers of one record share its memory.

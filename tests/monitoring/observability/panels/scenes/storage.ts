@@ -88,8 +88,9 @@ async function createTopics(stage: Stage): Promise<void> {
   await admin.disconnect()
 }
 
+export const topicsScene: Scene = { name: 'topics that come and go', run: createTopics }
+
 export const storageScenes: readonly Scene[] = [
-  { name: 'topics that come and go', run: createTopics },
   { name: 'big batches, and records deleted', run: sendLargeBatches },
   {
     name: 'a full disk',
