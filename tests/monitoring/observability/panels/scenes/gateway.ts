@@ -22,9 +22,11 @@ async function useGateway(stage: Stage): Promise<void> {
     if (!response.ok) throw new Error(`POST ${url}: ${response.status} ${text}`)
   }
   const get = async (accept: string, from: number): Promise<http.IncomingMessage> => {
-    const [response] = await once(http.get(`${url}?from=${from}`, { agent: false, headers: { accept } }), 'response')
+    const request = http.get(`${url}/partitions/0?from=${from}`, { agent: false, headers: { accept } })
+    const [response] = await once(request, 'response')
     // The gateway resets the connection of a client that does not read.
     responses.push(response.on('error', () => {}))
+    if (response.statusCode !== 200) throw new Error(`GET ${request.path}: ${response.statusCode}`)
     return response
   }
   const admin = stage.kafka.admin()
