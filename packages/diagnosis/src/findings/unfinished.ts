@@ -2,7 +2,7 @@
 // operator's offset reset, cancellation or discard is deliberate, and is no finding.
 import { counted, formatDuration, formatTimestamp, shellArguments, shellWord } from '@streambus/base/format'
 import type { ExceptionRange } from '../fates.ts'
-import { finding, type Observation, type Subject } from './finding.ts'
+import { finding, type Observation, REPEATS_MIN, type Subject } from './finding.ts'
 
 /** A skip or a deletion is reported for this long. */
 export const UNFINISHED_WINDOW_MS = 3_600_000
@@ -72,27 +72,30 @@ function deletionFindings(reader: Subject, deleted: TopicDeletion): Observation[
   return [deletion, { ...deletion, ...loss }]
 }
 
-/** A skip for lack of a committed offset is an incident. A seek may be intended, so it is only a hint. */
+/** A skip for lack of a committed offset is an incident. A seek may be intended, so it is a hint unless it repeats. */
 function skipFindings({ subject, ranges }: UnfinishedWork): Observation[] {
   const unplanned = ranges.filter(({ reason }) => reason === 'no-offset')
   const skips = unplanned.length > 0 ? unplanned : ranges.filter(({ reason }) => reason === 'seek')
   const [first] = skips.toSorted((a, b) => a.timeMs - b.timeMs)
   if (first === undefined) return []
   const { topic, partition, fromOffset, timeMs, clientId } = first
+  const partitions = [...Map.groupBy(skips, each => `${each.topic} ${each.partition}`).values()]
+  // One seek can skip several ranges, in several partitions.
+  const repeats = partitions.reduce((most, own) => Math.max(most, new Set(own.map(each => each.timeMs)).size), 0)
   const how =
     unplanned.length > 0
       ? 'had no valid committed offset, in which case auto.offset.reset=latest skips the waiting records'
       : 'committed past them without fetching them'
   const target = `--topic ${shellWord(`${topic}:${partition}`)} --to-offset ${fromOffset}`
-  const partitionCount = new Set(skips.map(each => `${each.topic} ${each.partition}`)).size
+  const times = repeats > 1 ? `${repeats} times, ` : ''
   return [
     finding({
       cause: 'records-skipped',
-      isHint: unplanned.length === 0,
+      isHint: unplanned.length === 0 && repeats < REPEATS_MIN,
       subject,
       title: `Group ${subject.name}: ${counted(sizeOf(skips), 'record')} skipped`,
       evidence: [
-        `${clientId ? `Client ${clientId}` : 'A client'} ${how}. That happened in ${counted(partitionCount, 'partition')}.`,
+        `${clientId ? `Client ${clientId}` : 'A client'} ${how}. That happened ${times}in ${counted(partitions.length, 'partition')}.`,
         `The first is offset ${fromOffset} of partition ${partition} of ${topic}, skipped at ${formatTimestamp(timeMs)}.`
       ],
       next: `${RESET_STEP} \`streambus group reset-offsets ${target} ${shellArguments([subject.name])}\` previews one.`,

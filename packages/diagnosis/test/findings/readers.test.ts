@@ -14,11 +14,11 @@ import {
 const NOW_MS = 10_000_000
 const NONE = { skipped: 0, expired: 0, deleted: 0, dead: 0, cancelled: 0, unknown: 0, deadJobs: 0, finishedMs: null }
 
-function findingsOf(range: Partial<ExceptionRange>, { deadCount = 0, endedCount = 100 } = {}) {
+function findingsOf(ranges: Partial<ExceptionRange>[], { deadCount = 0, endedCount = 100 } = {}) {
   const base = { topic: 't', partition: 1, fromOffset: 10, toOffset: 20, clientId: null, timeMs: NOW_MS }
   const work = {
     subject: { kind: 'queue', name: 'q' } as const,
-    ranges: [{ ...base, ...range } as ExceptionRange],
+    ranges: ranges.map(range => ({ ...base, ...range }) as ExceptionRange),
     deletions: [],
     deadJobs: { count: deadCount, topics: ['t'] },
     endedCount
@@ -37,7 +37,17 @@ test.for([
   [{ fate: 'dead', reason: 'discarded', clientId: 'operator' }, {}, []],
   [{ fate: 'dead', reason: 'discarded' }, {}, ['queue-jobs-dead']]
 ] as const)('the range %j of a reader with %j gives %j', ([range, state, expected]) => {
-  expect(findingsOf(range, state)).toEqual(expected)
+  expect(findingsOf([range], state)).toEqual(expected)
+})
+
+test('seeks are an incident once a partition has three at different times', () => {
+  const seeks = (...list: [partition: number, agoMs: number][]) =>
+    findingsOf(
+      list.map(([partition, agoMs]) => ({ fate: 'skipped', reason: 'seek', partition, timeMs: NOW_MS - agoMs }))
+    )
+  expect(seeks([0, 90_000], [0, 45_000], [0, 0])).toEqual(['records-skipped'])
+  expect(seeks([0, 45_000], [0, 0], [0, 0])).toEqual(['records-skipped hint'])
+  expect(seeks([0, 2_000], [1, 1_000], [2, 0])).toEqual(['records-skipped hint'])
 })
 
 /** A queue that gets two jobs per second. `run` ends `perSecond` of them, and returns the labels of its findings. */

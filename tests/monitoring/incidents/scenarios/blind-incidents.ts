@@ -56,7 +56,7 @@ const CONSUMERS: readonly Scenario[] = [
       })
     },
     proof: ({ total, recent }) => total('reader.skipped') > 300 && recent('writer.acked') > 0,
-    expect: { symptom: 'fault', transient: true }
+    expect: { symptom: 'fault' }
   },
   {
     name: 'returns-to-stale-offset',
