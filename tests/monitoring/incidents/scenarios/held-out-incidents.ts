@@ -50,8 +50,14 @@ export const HELD_OUT_INCIDENTS: readonly Scenario[] = [
         }
       })(stage),
     proof: ({ total, recent }) => total('restarted') > 1 && recent('writer.acked') > 0,
-    // The first crash is not yet a loop, so both causes are true.
-    expect: { symptom: 'fault', cause: ['broker-restarting', 'broker-down'], subject: 'broker:4' }
+    // The first crash is not yet a loop, so both causes are true. Until the third, the broker may only be seen to slow
+    // down the writes that wait for it.
+    expect: {
+      symptom: 'fault',
+      cause: ['broker-restarting', 'broker-down'],
+      subject: 'broker:4',
+      precededBy: 'broker-slow'
+    }
   },
   {
     name: 'missing-codec',
