@@ -23,9 +23,9 @@ export interface TopicDeletion {
 
 export interface UnfinishedWork {
   readonly subject: Subject
-  /** The skipped and the dead records of the last UNFINISHED_WINDOW_MS. */
+  /** The skipped and the dead records of twice UNFINISHED_WINDOW_MS, which shows whether a recent seek is a repeat. */
   readonly ranges: readonly ExceptionRange[]
-  /** The topics that were deleted in that time, while the reader was using them. */
+  /** The topics that were deleted within UNFINISHED_WINDOW_MS, while the reader was using them. */
   readonly deletions: readonly TopicDeletion[]
   /** The dead jobs of any age that wait for a retry or a discard, and their topics. */
   readonly deadJobs: { readonly count: number; readonly topics: readonly string[] }
@@ -36,7 +36,7 @@ export interface UnfinishedWork {
 export function unfinishedFindings(work: UnfinishedWork, nowMs: number): Observation[] {
   return [
     ...work.deletions.flatMap(deletion => deletionFindings(work.subject, deletion)),
-    ...skipFindings(work),
+    ...skipFindings(work, nowMs),
     ...deadFindings(work, nowMs)
   ]
 }
@@ -73,36 +73,49 @@ function deletionFindings(reader: Subject, deleted: TopicDeletion): Observation[
 }
 
 /** A skip for lack of a committed offset is an incident. A seek may be intended, so it is a hint unless it repeats. */
-function skipFindings({ subject, ranges }: UnfinishedWork): Observation[] {
-  const unplanned = ranges.filter(({ reason }) => reason === 'no-offset')
-  const skips = unplanned.length > 0 ? unplanned : ranges.filter(({ reason }) => reason === 'seek')
+function skipFindings({ subject, ranges }: UnfinishedWork, nowMs: number): Observation[] {
+  const isRecent = ({ timeMs }: ExceptionRange): boolean => nowMs - timeMs < UNFINISHED_WINDOW_MS
+  const unplanned = ranges.filter(each => each.reason === 'no-offset' && isRecent(each))
+  const seeks = ranges.filter(({ reason }) => reason === 'seek')
+  const isRepeated = byPartition(seeks).some(own => hasRepeats(own, nowMs))
+  const skips = unplanned.length > 0 ? unplanned : isRepeated ? seeks : seeks.filter(isRecent)
   const [first] = skips.toSorted((a, b) => a.timeMs - b.timeMs)
   if (first === undefined) return []
   const { topic, partition, fromOffset, timeMs, clientId } = first
-  const partitions = [...Map.groupBy(skips, each => `${each.topic} ${each.partition}`).values()]
-  // One seek can skip several ranges, in several partitions.
-  const repeats = partitions.reduce((most, own) => Math.max(most, new Set(own.map(each => each.timeMs)).size), 0)
   const how =
     unplanned.length > 0
       ? 'had no valid committed offset, in which case auto.offset.reset=latest skips the waiting records'
-      : 'committed past them without fetching them'
+      : `${isRepeated ? 'repeatedly ' : ''}committed past them without fetching them`
+  const remedy = unplanned.length > 0 ? RESET_STEP : `If the consumer should not seek, correct it first. ${RESET_STEP}`
   const target = `--topic ${shellWord(`${topic}:${partition}`)} --to-offset ${fromOffset}`
-  const times = repeats > 1 ? `${repeats} times, ` : ''
   return [
     finding({
       cause: 'records-skipped',
-      isHint: unplanned.length === 0 && repeats < REPEATS_MIN,
+      isHint: unplanned.length === 0 && !isRepeated,
       subject,
       title: `Group ${subject.name}: ${counted(sizeOf(skips), 'record')} skipped`,
       evidence: [
-        `${clientId ? `Client ${clientId}` : 'A client'} ${how}. That happened ${times}in ${counted(partitions.length, 'partition')}.`,
+        `${clientId ? `Client ${clientId}` : 'A client'} ${how}. That happened in ${counted(byPartition(skips).length, 'partition')}.`,
         `The first is offset ${fromOffset} of partition ${partition} of ${topic}, skipped at ${formatTimestamp(timeMs)}.`
       ],
-      next: `${RESET_STEP} \`streambus group reset-offsets ${target} ${shellArguments([subject.name])}\` previews one.`,
+      next: `${remedy} \`streambus group reset-offsets ${target} ${shellArguments([subject.name])}\` previews one.`,
       topics: [...new Set(skips.map(each => each.topic))],
       record: { topic, partition, offset: fromOffset }
     })
   ]
+}
+
+function byPartition(ranges: readonly ExceptionRange[]): ExceptionRange[][] {
+  return [...Map.groupBy(ranges, each => `${each.topic} ${each.partition}`).values()]
+}
+
+/** Whether a recent seek is the last of REPEATS_MIN within the window. The ranges of one seek have the same time. */
+function hasRepeats(seeks: readonly ExceptionRange[], nowMs: number): boolean {
+  const times = [...new Set(seeks.map(({ timeMs }) => timeMs))].sort((a, b) => b - a)
+  return times.some((timeMs, index) => {
+    const earliestMs = times[index + REPEATS_MIN - 1] ?? -Infinity
+    return nowMs - timeMs < UNFINISHED_WINDOW_MS && timeMs - earliestMs < UNFINISHED_WINDOW_MS
+  })
 }
 
 function deadFindings({ subject, ranges, deadJobs, endedCount }: UnfinishedWork, nowMs: number): Observation[] {

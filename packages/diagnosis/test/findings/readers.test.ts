@@ -50,6 +50,15 @@ test('seeks are an incident once a partition has three at different times', () =
   expect(seeks([0, 2_000], [1, 1_000], [2, 0])).toEqual(['records-skipped hint'])
 })
 
+test.for([
+  [[118, 89, 59], ['records-skipped']],
+  [[119, 90, 60], []],
+  [[61, 30, 0], ['records-skipped hint']]
+])('seeks %j minutes ago give %j: an incident lasts for an hour after the third', ([minutes, expected]) => {
+  const ranges = minutes.map(ago => ({ fate: 'skipped', reason: 'seek', timeMs: NOW_MS - ago * 60_000 }))
+  expect(findingsOf(ranges)).toEqual(expected)
+})
+
 /** A queue that gets two jobs per second. `run` ends `perSecond` of them, and returns the labels of its findings. */
 function busyQueue() {
   const pace = new ReaderPace()

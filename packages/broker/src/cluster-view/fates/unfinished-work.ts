@@ -33,7 +33,7 @@ export function unfinishedWork(
 
 function recentRanges({ ranges, head: { topic }, id: { partition } }: Ledger, nowMs: number): ExceptionRange[] {
   return ranges
-    .filter(({ fate, timeMs }) => nowMs - timeMs < UNFINISHED_WINDOW_MS && (fate === 'skipped' || fate === 'dead'))
+    .filter(({ fate, timeMs }) => nowMs - timeMs < 2 * UNFINISHED_WINDOW_MS && (fate === 'skipped' || fate === 'dead'))
     .map(range => ({ ...range, topic, partition }))
 }
 
