@@ -54,8 +54,8 @@ test.for([
   [[118, 89, 59], ['records-skipped']],
   [[119, 90, 60], []],
   [[61, 30, 0], ['records-skipped hint']]
-])('seeks %j minutes ago give %j: an incident lasts for an hour after the third', ([minutes, expected]) => {
-  const ranges = minutes.map(ago => ({ fate: 'skipped', reason: 'seek', timeMs: NOW_MS - ago * 60_000 }))
+] as const)('seeks %j minutes ago give %j: an incident lasts for an hour after the third', ([minutes, expected]) => {
+  const ranges = minutes.map(ago => ({ fate: 'skipped', reason: 'seek', timeMs: NOW_MS - ago * 60_000 }) as const)
   expect(findingsOf(ranges)).toEqual(expected)
 })
 
