@@ -86,7 +86,7 @@ function skipFindings({ subject, ranges }: UnfinishedWork, nowMs: number): Obser
     unplanned.length > 0
       ? 'had no valid committed offset, in which case auto.offset.reset=latest skips the waiting records'
       : `${isRepeated ? 'repeatedly ' : ''}committed past them without fetching them`
-  const remedy = unplanned.length > 0 ? RESET_STEP : `If the consumer should not seek, correct it first. ${RESET_STEP}`
+  const firstStep = unplanned.length > 0 ? '' : 'If the consumer should not seek, correct it first. '
   const target = `--topic ${shellWord(`${topic}:${partition}`)} --to-offset ${fromOffset}`
   return [
     finding({
@@ -98,7 +98,7 @@ function skipFindings({ subject, ranges }: UnfinishedWork, nowMs: number): Obser
         `${clientId ? `Client ${clientId}` : 'A client'} ${how}. That happened in ${counted(byPartition(skips).length, 'partition')}.`,
         `The first is offset ${fromOffset} of partition ${partition} of ${topic}, skipped at ${formatTimestamp(timeMs)}.`
       ],
-      next: `${remedy} \`streambus group reset-offsets ${target} ${shellArguments([subject.name])}\` previews one.`,
+      next: `${firstStep}${RESET_STEP} \`streambus group reset-offsets ${target} ${shellArguments([subject.name])}\` previews one.`,
       topics: [...new Set(skips.map(each => each.topic))],
       record: { topic, partition, offset: fromOffset }
     })
