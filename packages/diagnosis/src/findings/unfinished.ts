@@ -23,7 +23,7 @@ export interface TopicDeletion {
 
 export interface UnfinishedWork {
   readonly subject: Subject
-  /** The skipped and the dead records of twice UNFINISHED_WINDOW_MS, which shows whether a recent seek is a repeat. */
+  /** The skipped and the dead records of any age. */
   readonly ranges: readonly ExceptionRange[]
   /** The topics that were deleted within UNFINISHED_WINDOW_MS, while the reader was using them. */
   readonly deletions: readonly TopicDeletion[]
@@ -76,7 +76,8 @@ function deletionFindings(reader: Subject, deleted: TopicDeletion): Observation[
 function skipFindings({ subject, ranges }: UnfinishedWork, nowMs: number): Observation[] {
   const isRecent = ({ timeMs }: ExceptionRange): boolean => nowMs - timeMs < UNFINISHED_WINDOW_MS
   const unplanned = ranges.filter(each => each.reason === 'no-offset' && isRecent(each))
-  const seeks = ranges.filter(({ reason }) => reason === 'seek')
+  // The window before the current one shows whether a recent seek is a repeat.
+  const seeks = ranges.filter(({ reason, timeMs }) => reason === 'seek' && nowMs - timeMs < 2 * UNFINISHED_WINDOW_MS)
   const isRepeated = byPartition(seeks).some(own => hasRepeats(own, nowMs))
   const skips = unplanned.length > 0 ? unplanned : isRepeated ? seeks : seeks.filter(isRecent)
   const [first] = skips.toSorted((a, b) => a.timeMs - b.timeMs)
@@ -88,6 +89,7 @@ function skipFindings({ subject, ranges }: UnfinishedWork, nowMs: number): Obser
       : `${isRepeated ? 'repeatedly ' : ''}committed past them without fetching them`
   const firstStep = unplanned.length > 0 ? '' : 'If the consumer should not seek, correct it first. '
   const target = `--topic ${shellWord(`${topic}:${partition}`)} --to-offset ${fromOffset}`
+  const group = shellArguments([subject.name])
   return [
     finding({
       cause: 'records-skipped',
@@ -98,7 +100,7 @@ function skipFindings({ subject, ranges }: UnfinishedWork, nowMs: number): Obser
         `${clientId ? `Client ${clientId}` : 'A client'} ${how}. That happened in ${counted(byPartition(skips).length, 'partition')}.`,
         `The first is offset ${fromOffset} of partition ${partition} of ${topic}, skipped at ${formatTimestamp(timeMs)}.`
       ],
-      next: `${firstStep}${RESET_STEP} \`streambus group reset-offsets ${target} ${shellArguments([subject.name])}\` previews one.`,
+      next: `${firstStep}${RESET_STEP} \`streambus group reset-offsets ${target} ${group}\` previews one.`,
       topics: [...new Set(skips.map(each => each.topic))],
       record: { topic, partition, offset: fromOffset }
     })

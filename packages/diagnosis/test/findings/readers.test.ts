@@ -14,7 +14,7 @@ import {
 const NOW_MS = 10_000_000
 const NONE = { skipped: 0, expired: 0, deleted: 0, dead: 0, cancelled: 0, unknown: 0, deadJobs: 0, finishedMs: null }
 
-function findingsOf(ranges: Partial<ExceptionRange>[], { deadCount = 0, endedCount = 100 } = {}) {
+function observationsOf(ranges: Partial<ExceptionRange>[], { deadCount = 0, endedCount = 100 } = {}) {
   const base = { topic: 't', partition: 1, fromOffset: 10, toOffset: 20, clientId: null, timeMs: NOW_MS }
   const work = {
     subject: { kind: 'queue', name: 'q' } as const,
@@ -23,11 +23,16 @@ function findingsOf(ranges: Partial<ExceptionRange>[], { deadCount = 0, endedCou
     deadJobs: { count: deadCount, topics: ['t'] },
     endedCount
   }
-  return unfinishedFindings(work, NOW_MS).map(({ cause, isHint }) => `${cause}${isHint ? ' hint' : ''}`)
+  return unfinishedFindings(work, NOW_MS)
+}
+
+function findingsOf(...work: Parameters<typeof observationsOf>) {
+  return observationsOf(...work).map(({ cause, isHint }) => `${cause}${isHint ? ' hint' : ''}`)
 }
 
 test.for([
   [{ fate: 'skipped', reason: 'no-offset' }, {}, ['records-skipped']],
+  [{ fate: 'skipped', reason: 'no-offset', timeMs: NOW_MS - 3_600_000 }, {}, []],
   [{ fate: 'skipped', reason: 'seek' }, {}, ['records-skipped hint']],
   [{ fate: 'skipped', reason: 'reset' }, {}, []],
   [{ fate: 'dead', reason: 'dead-lettered' }, { deadCount: 10 }, ['queue-jobs-dead']],
@@ -57,6 +62,13 @@ test.for([
 ] as const)('seeks %j minutes ago give %j: an incident lasts for an hour after the third', ([minutes, expected]) => {
   const ranges = minutes.map(ago => ({ fate: 'skipped', reason: 'seek', timeMs: NOW_MS - ago * 60_000 }) as const)
   expect(findingsOf(ranges)).toEqual(expected)
+})
+
+test('an incident of repeated seeks counts the records of the last two hours', () => {
+  const ranges = [120, 119, 2, 1, 0].map(
+    ago => ({ fate: 'skipped', reason: 'seek', timeMs: NOW_MS - ago * 60_000 }) as const
+  )
+  expect(observationsOf(ranges)).toMatchObject([{ title: 'Group q: 40 records skipped' }])
 })
 
 /** A queue that gets two jobs per second. `run` ends `perSecond` of them, and returns the labels of its findings. */

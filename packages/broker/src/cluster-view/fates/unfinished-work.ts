@@ -22,7 +22,7 @@ export function unfinishedWork(
   const endedIn = ({ head }: Ledger): number =>
     head.readOffset - head.unfinishedCount - Math.max(head.firstOffset, positionAt(head.times, nowMs - DEAD_WINDOW_MS))
   return {
-    ranges: live.flatMap(ledger => recentRanges(ledger, nowMs)),
+    ranges: live.flatMap(unfinishedRanges),
     deletions: [...Map.groupBy(deleted, ({ id }) => id.topicId).values()].flatMap(
       own => deletionOf(own, image, { nowMs, memberMs }) ?? []
     ),
@@ -31,9 +31,9 @@ export function unfinishedWork(
   }
 }
 
-function recentRanges({ ranges, head: { topic }, id: { partition } }: Ledger, nowMs: number): ExceptionRange[] {
+function unfinishedRanges({ ranges, head: { topic }, id: { partition } }: Ledger): ExceptionRange[] {
   return ranges
-    .filter(({ fate, timeMs }) => nowMs - timeMs < 2 * UNFINISHED_WINDOW_MS && (fate === 'skipped' || fate === 'dead'))
+    .filter(({ fate }) => fate === 'skipped' || fate === 'dead')
     .map(range => ({ ...range, topic, partition }))
 }
 
