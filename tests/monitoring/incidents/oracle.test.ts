@@ -41,10 +41,12 @@ test.each<[Record<number, Finding[]>, string[]]>([
   expect(verdictOf(incident, runOf(changes)).problems).toEqual(problems.map(text => expect.stringContaining(text)))
 })
 
-test('the cause in precededBy may be first only until the true cause is named', () => {
-  const scenario = { ...incident, expect: { ...expected, precededBy: SLOW.cause } }
+test('the finding in precededBy may be first only until the true cause is named', () => {
+  const scenario = { ...incident, expect: { ...expected, precededBy: { cause: 'slow', subject: 'group:g' } } }
   expect(verdictOf(scenario, runOf({ 20: [SLOW], 30: [STUCK] })).problems).toEqual([])
   expect(verdictOf(scenario, runOf({ 30: [STUCK], 100: [SLOW] })).problems.join()).toContain('wrong first')
+  const ofAnother = runOf({ 20: [finding('slow', 'a.other')], 30: [STUCK] })
+  expect(verdictOf(scenario, ofAnother).problems.join()).toContain('wrong first')
 })
 
 test('an incident pages at most once, and exactly once if records are unavailable', () => {

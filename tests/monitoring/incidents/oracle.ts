@@ -150,13 +150,14 @@ function checkIncident(
   { diagnoses, seconds }: Run,
   symptomAt: number
 ): { delaySeconds: number | null; problems: string[] } {
-  const subjects = [expected.subject ?? []].flat().map(subject => {
+  const qualified = (subject: string): string => {
     const [kind, name = ''] = subject.split(':')
     return `${kind}:${kind === 'broker' || kind === 'cluster' ? name : prefixed(expected, name)}`
-  })
-  const isTrue = ({ cause, subject }: Finding): boolean =>
-    [expected.cause ?? cause].flat().includes(cause) &&
-    (expected.subject === undefined || subjects.includes(`${subject.kind}:${subject.name}`))
+  }
+  const matches = ({ cause, subject }: Finding, pattern: Pick<Expectation, 'cause' | 'subject'>): boolean =>
+    [pattern.cause ?? cause].flat().includes(cause) &&
+    (pattern.subject === undefined ||
+      [pattern.subject].flat().map(qualified).includes(`${subject.kind}:${subject.name}`))
   const allowedSeconds = (expected.establishedAfterSeconds ?? 0) + deadlineSecondsOf(expected)
   const deadline = symptomAt + allowedSeconds
   const problems = new Set<string>()
@@ -166,8 +167,8 @@ function checkIncident(
     if (first === undefined) {
       if (foundAt !== null && at > deadline && expected.transient !== true) problems.add('the finding disappeared')
     } else if (at < symptomAt) problems.add(`finding before the symptom: ${describe(first)}`)
-    else if (isTrue(first)) foundAt ??= at
-    else if (foundAt !== null || first.cause !== expected.precededBy)
+    else if (matches(first, expected)) foundAt ??= at
+    else if (foundAt !== null || expected.precededBy === undefined || !matches(first, expected.precededBy))
       problems.add(`wrong first finding: ${describe(first)}`)
     if (at > deadline) for (const other of others) problems.add(`second top-level finding: ${describe(other)}`)
   }

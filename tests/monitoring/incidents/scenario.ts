@@ -134,8 +134,8 @@ export interface Expectation {
   readonly cause?: string | readonly string[]
   /** `kind:name`, such as `group:group`, `client:writer` or `broker:2`, or `cluster`. Of a list, any one will do. */
   readonly subject?: string | readonly string[]
-  /** The cause of a consequence that brokers can see before the true cause. It may be first until that is named. */
-  readonly precededBy?: string
+  /** A consequence that brokers can see before the true cause. It may be first until that is named. */
+  readonly precededBy?: Required<Pick<Expectation, 'cause' | 'subject'>>
   /** The mistake has done no harm yet, so it must be a hint, and there must be neither a finding nor a page. */
   readonly isHint?: boolean
   /** Records cannot be read or written, so there must be a page. */

@@ -56,7 +56,7 @@ export const HELD_OUT_INCIDENTS: readonly Scenario[] = [
       symptom: 'fault',
       cause: ['broker-restarting', 'broker-down'],
       subject: 'broker:4',
-      precededBy: 'broker-slow'
+      precededBy: { cause: 'broker-slow', subject: 'broker:4' }
     }
   },
   {

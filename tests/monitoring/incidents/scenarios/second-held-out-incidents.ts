@@ -274,7 +274,7 @@ export const SECOND_HELD_OUT_INCIDENTS: readonly Scenario[] = [
       cause: 'listener-unreachable',
       subject: 'broker:3',
       // The missing commits show at once, but clients look for the broker only after their request timeout.
-      precededBy: 'consumer-not-committing',
+      precededBy: { cause: 'consumer-not-committing', subject: [1, 2, 3, 4, 5].map(n => `group:group-${n}`) },
       unavailable: true
     }
   },
