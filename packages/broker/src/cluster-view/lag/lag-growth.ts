@@ -1,7 +1,7 @@
 // Tells whether the lag of a group that commits new offsets grows, shrinks or stays the same, and whether a burst of
 // traffic explains it.
 import { type GroupObservation, PROBLEM_MS } from '@streambus/diagnosis/lag'
-import type { LagSample } from './trend.ts'
+import { type LagSample, SAMPLE_MS } from './trend.ts'
 
 const SAMPLES_MAX = 30
 /** A group must be behind for this many samples before its lag counts as standing. */
@@ -38,11 +38,10 @@ export class LagGrowth {
     const previous = this.#samples.at(-1)
     // Once the growth is a problem, a single lower sample does not end it.
     const baseline = this.#samples.at(this.#growingMs >= PROBLEM_MS ? -2 : -1)
-    // One long pause between two commits must not count as lasting growth.
-    this.#growingMs =
-      previous && baseline && sample.lag > baseline.lag
-        ? this.#growingMs + Math.min(sample.timeMs - previous.timeMs, PROBLEM_MS / 2)
-        : 0
+    // One long pause between two commits must not count as lasting growth. A sample that comes a little early must
+    // not delay the verdict by a whole interval.
+    const elapsedMs = Math.min(Math.max(sample.timeMs - (previous?.timeMs ?? 0), SAMPLE_MS), PROBLEM_MS / 2)
+    this.#growingMs = baseline && sample.lag > baseline.lag ? this.#growingMs + elapsedMs : 0
     this.#behindCount = isBehind ? Math.min(SAMPLES_MAX, this.#behindCount + 1) : 0
     this.#samples = [...this.#samples, sample].slice(-Math.max(3, this.#behindCount))
     if (!isBehind) this.#learnTraffic()

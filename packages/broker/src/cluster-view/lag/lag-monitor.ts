@@ -14,9 +14,7 @@ import { ReaderFateLookup } from '../fates/reader-fates.ts'
 import { unfinishedWork } from '../fates/unfinished-work.ts'
 import { type BacklogServices, ClusterBacklogs, type ClusterBacklogsOptions } from './cluster-backlogs.ts'
 import { GroupLag, type GroupLagOptions } from './group-lag.ts'
-
-/** The sampling interval for growth rates and trends. */
-const SAMPLE_MS = 10_000
+import { SAMPLE_MS } from './trend.ts'
 
 export interface LagOptions
   extends LocalBacklogsOptions,

@@ -1,4 +1,7 @@
 // Determines from recent samples whether a group's lag grows or shrinks, and how fast.
+
+/** The sampling interval for growth rates and trends. */
+export const SAMPLE_MS = 10_000
 const SAMPLE_FIELDS = 2
 
 /** A slope is significant above two standard errors, which noise alone reaches in 5 % of the windows. */
