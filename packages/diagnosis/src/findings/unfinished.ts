@@ -10,7 +10,7 @@ export const UNFINISHED_WINDOW_MS = 3_600_000
 const DEAD_SHARE_MIN = 0.05
 export const DEAD_WINDOW_MS = 600_000
 const RESET_STEP =
-  'To process them, stop the consumers and reset each partition. That repeats its later records, and skips none.'
+  'To process the skipped records, stop the consumers and reset the offsets. A reset repeats later records, and skips none.'
 
 export interface TopicDeletion {
   readonly topic: string
@@ -76,10 +76,10 @@ function deletionFindings(reader: Subject, deleted: TopicDeletion): Observation[
 function skipFindings({ subject, ranges }: UnfinishedWork, nowMs: number): Observation[] {
   const isRecent = ({ timeMs }: ExceptionRange): boolean => nowMs - timeMs < UNFINISHED_WINDOW_MS
   const unplanned = ranges.filter(each => each.reason === 'no-offset' && isRecent(each))
-  // The window before the current one shows whether a recent seek is a repeat.
-  const seeks = ranges.filter(({ reason, timeMs }) => reason === 'seek' && nowMs - timeMs < 2 * UNFINISHED_WINDOW_MS)
-  const isRepeated = byPartition(seeks).some(own => hasRepeats(own, nowMs))
-  const skips = unplanned.length > 0 ? unplanned : isRepeated ? seeks : seeks.filter(isRecent)
+  const seeks = ranges.filter(({ reason }) => reason === 'seek')
+  const repeated = byPartition(seeks).flatMap(own => repeatedSeeks(own, nowMs))
+  const isRepeated = repeated.length > 0
+  const skips = unplanned.length > 0 ? unplanned : isRepeated ? repeated : seeks.filter(isRecent)
   const [first] = skips.toSorted((a, b) => a.timeMs - b.timeMs)
   if (first === undefined) return []
   const { topic, partition, fromOffset, timeMs, clientId } = first
@@ -100,7 +100,10 @@ function skipFindings({ subject, ranges }: UnfinishedWork, nowMs: number): Obser
         `${clientId ? `Client ${clientId}` : 'A client'} ${how}. That happened in ${counted(byPartition(skips).length, 'partition')}.`,
         `The first is offset ${fromOffset} of partition ${partition} of ${topic}, skipped at ${formatTimestamp(timeMs)}.`
       ],
-      next: `${firstStep}${RESET_STEP} \`streambus group reset-offsets ${target} ${group}\` previews one.`,
+      next: [
+        `${firstStep}${RESET_STEP} \`streambus group reset-offsets ${target} ${group}\` previews the reset of the first partition.`,
+        "Add --execute to apply it. The group's page in the console lists the latest skipped records."
+      ].join(' '),
       topics: [...new Set(skips.map(each => each.topic))],
       record: { topic, partition, offset: fromOffset }
     })
@@ -111,13 +114,17 @@ function byPartition(ranges: readonly ExceptionRange[]): ExceptionRange[][] {
   return [...Map.groupBy(ranges, each => `${each.topic} ${each.partition}`).values()]
 }
 
-/** Whether a recent seek is the last of REPEATS_MIN within the window. The ranges of one seek have the same time. */
-function hasRepeats(seeks: readonly ExceptionRange[], nowMs: number): boolean {
-  const times = [...new Set(seeks.map(({ timeMs }) => timeMs))].sort((a, b) => b - a)
-  return times.some((timeMs, index) => {
-    const earliestMs = times[index + REPEATS_MIN - 1] ?? -Infinity
-    return nowMs - timeMs < UNFINISHED_WINDOW_MS && timeMs - earliestMs < UNFINISHED_WINDOW_MS
+/**
+ * A partition's seeks from the start of a series: REPEATS_MIN seeks within the window, of which the last is recent.
+ * Earlier seeks may have been intended. The ranges of one seek have the same time.
+ */
+function repeatedSeeks(seeks: readonly ExceptionRange[], nowMs: number): ExceptionRange[] {
+  const times = [...new Set(seeks.map(({ timeMs }) => timeMs))].sort((a, b) => a - b)
+  const startMs = times.find((firstMs, index) => {
+    const lastMs = times[index + REPEATS_MIN - 1] ?? Infinity
+    return lastMs - firstMs < UNFINISHED_WINDOW_MS && nowMs - lastMs < UNFINISHED_WINDOW_MS
   })
+  return seeks.filter(({ timeMs }) => timeMs >= (startMs ?? Infinity))
 }
 
 function deadFindings({ subject, ranges, deadJobs, endedCount }: UnfinishedWork, nowMs: number): Observation[] {

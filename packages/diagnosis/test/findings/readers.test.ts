@@ -64,11 +64,17 @@ test.for([
   expect(findingsOf(ranges)).toEqual(expected)
 })
 
-test('an incident of repeated seeks counts the records of the last two hours', () => {
-  const ranges = [120, 119, 2, 1, 0].map(
-    ago => ({ fate: 'skipped', reason: 'seek', timeMs: NOW_MS - ago * 60_000 }) as const
-  )
-  expect(observationsOf(ranges)).toMatchObject([{ title: 'Group q: 40 records skipped' }])
+test.for([
+  ['in another partition', { partition: 0, timeMs: NOW_MS - 600_000 }],
+  ['of over an hour before', { timeMs: NOW_MS - 3_700_000 }]
+] as const)('an incident of repeated seeks omits a single seek %s', ([, where]) => {
+  const seek = { fate: 'skipped', reason: 'seek' } as const
+  const single = { ...seek, ...where, fromOffset: 3, toOffset: 4, clientId: 'operator' }
+  const series = [2, 1, 0].map(ago => ({ ...seek, clientId: 'faulty', timeMs: NOW_MS - ago * 60_000 }))
+  const [incident] = observationsOf([single, ...series])
+  expect(incident).toMatchObject({ title: 'Group q: 30 records skipped', record: { partition: 1, offset: 10 } })
+  expect(incident?.evidence[0]).toContain('Client faulty repeatedly')
+  expect(incident?.next).toContain('--topic t:1 --to-offset 10')
 })
 
 /** A queue that gets two jobs per second. `run` ends `perSecond` of them, and returns the labels of its findings. */
