@@ -68,6 +68,8 @@ export interface BacklogAge {
   readonly isWorkedOff: boolean
   /** Whether a periodic job falls behind: each of its last runs has left more and older records than the one before. */
   readonly risesAcrossRuns: boolean
+  /** Whether the committed offset keeps going back to about the same records, which get older each time. */
+  readonly isLooping?: boolean
   /** The constant age at which the group processes its records; null if it has shown none. */
   readonly delayMs: number | null
   /** The highest age that the backlog has reached before commits brought it down again. */

@@ -28,8 +28,10 @@ const HEADROOM_FALL_SHARE = 0.25
 export function progressReason(observed: ObservedGroup): LagReason {
   const { group, partitions } = observed
   const backlog = backlogReason(observed)
-  const repeating = partitions.find(({ rewindCount = 0 }) => rewindCount >= REPEATS_MIN)
-  if (backlog?.cause && repeating !== undefined) {
+  const repeating = partitions.find(
+    ({ rewindCount = 0, age }) => rewindCount >= REPEATS_MIN && (backlog?.cause || age?.isLooping)
+  )
+  if (repeating !== undefined) {
     return verdict('repeating', {
       text: `The committed offset of ${partitionText(repeating.facts)} has gone back ${repeating.rewindCount} times, so the group processes the same records again instead of new ones.`,
       next: 'Look for a consumer that seeks to an old offset, or for two that commit this partition. More consumers do not help.',

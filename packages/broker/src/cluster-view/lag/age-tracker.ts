@@ -1,6 +1,7 @@
 // Follows the age of a group's oldest unprocessed record in one partition. All times are monotonic.
 import { type BacklogAge, PROBLEM_MS } from '@streambus/diagnosis/lag'
 import { ConstantDelay } from './constant-delay.ts'
+import { RewindLoop } from './rewind-loop.ts'
 
 /** A smaller change of the age may be an error of the estimated arrival times. */
 const NOISE_MS = 15_000
@@ -43,6 +44,8 @@ interface Rise {
 
 export class AgeTracker {
   readonly #delay = new ConstantDelay()
+  /** Null until the offset goes back, and again once the group reaches recent records. */
+  #loop: RewindLoop | null = null
   #last: AgeSample | null = null
   #rise: Rise | null = null
   /** Whether the group has committed since its last obstacle. Until then, its usual age is unknown. */
@@ -63,6 +66,8 @@ export class AgeTracker {
     const rise = this.#rise
     const { atMs, ageMs, offset, records, obstacle } = sample
     this.#last = sample
+    if (ageMs < NOISE_MS) this.#loop = null
+    else if (last !== null && offset < last.offset) (this.#loop ??= new RewindLoop()).add(ageMs, atMs)
     if (obstacle === 'no-consumer') this.#observeRunEnd(sample)
     if (ageMs < Math.max(PROBLEM_MS, (this.#runEnd?.ageMs ?? 0) - NOISE_MS)) this.#losingRuns = 0
     // The age jumps after an offset reset, or if a new leader knows only the timestamps.
@@ -127,6 +132,7 @@ export class AgeTracker {
       hasLagGrown: last.records > 2 * rise.fromRecords,
       isWorkedOff: isPastPeak(rise, last.atMs),
       risesAcrossRuns: this.#losingRuns >= LOSING_RUNS_MIN,
+      isLooping: this.#loop?.isActive(last.atMs) ?? false,
       delayMs: this.#delay.delayMs,
       recoveredMs: this.#recoveredMs
     }
