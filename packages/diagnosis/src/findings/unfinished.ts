@@ -115,16 +115,16 @@ function byPartition(ranges: readonly ExceptionRange[]): ExceptionRange[][] {
 }
 
 /**
- * A partition's seeks from the start of a series: REPEATS_MIN seeks within the window, of which the last is recent.
- * Earlier seeks may have been intended. The ranges of one seek have the same time.
+ * The seeks of a partition's current series, from its start. In a series, REPEATS_MIN consecutive seeks lie within the
+ * window. Seeks before it may have been intended. The ranges of one seek have the same time.
  */
 function repeatedSeeks(seeks: readonly ExceptionRange[], nowMs: number): ExceptionRange[] {
   const times = [...new Set(seeks.map(({ timeMs }) => timeMs))].sort((a, b) => a - b)
-  const startMs = times.find((firstMs, index) => {
-    const lastMs = times[index + REPEATS_MIN - 1] ?? Infinity
-    return lastMs - firstMs < UNFINISHED_WINDOW_MS && nowMs - lastMs < UNFINISHED_WINDOW_MS
-  })
-  return seeks.filter(({ timeMs }) => timeMs >= (startMs ?? Infinity))
+  const endMsOf = (index: number): number => times[index + REPEATS_MIN - 1] ?? Infinity
+  const isSeriesAt = (index: number): boolean => endMsOf(index) - (times[index] ?? -Infinity) < UNFINISHED_WINDOW_MS
+  let start = times.findIndex((_, index) => isSeriesAt(index) && nowMs - endMsOf(index) < UNFINISHED_WINDOW_MS)
+  while (isSeriesAt(start - 1)) start--
+  return seeks.filter(({ timeMs }) => timeMs >= (times[start] ?? Infinity))
 }
 
 function deadFindings({ subject, ranges, deadJobs, endedCount }: UnfinishedWork, nowMs: number): Observation[] {

@@ -77,6 +77,14 @@ test.for([
   expect(incident?.next).toContain('--topic t:1 --to-offset 10')
 })
 
+test('an incident of repeated seeks names the first skip of the series, however old it is', () => {
+  const ranges = [150, 130, 110, 90, 70, 50].map(
+    (ago, index) =>
+      ({ fate: 'skipped', reason: 'seek', fromOffset: 100 * index, timeMs: NOW_MS - ago * 60_000 }) as const
+  )
+  expect(observationsOf(ranges)).toMatchObject([{ isHint: false, record: { offset: 0 } }])
+})
+
 /** A queue that gets two jobs per second. `run` ends `perSecond` of them, and returns the labels of its findings. */
 function busyQueue() {
   const pace = new ReaderPace()
