@@ -67,7 +67,9 @@ export class AgeTracker {
     const { atMs, ageMs, offset, records, obstacle } = sample
     this.#last = sample
     if (ageMs < NOISE_MS) this.#loop = null
-    else if (last !== null && offset < last.offset) (this.#loop ??= new RewindLoop()).add(ageMs, atMs)
+    // Without a consumer, a lower offset is an operator's reset.
+    else if (last !== null && offset < last.offset && obstacle !== 'no-consumer')
+      (this.#loop ??= new RewindLoop()).add({ atMs, fromOffset: last.offset, toOffset: offset, ageMs })
     if (obstacle === 'no-consumer') this.#observeRunEnd(sample)
     if (ageMs < Math.max(PROBLEM_MS, (this.#runEnd?.ageMs ?? 0) - NOISE_MS)) this.#losingRuns = 0
     // The age jumps after an offset reset, or if a new leader knows only the timestamps.

@@ -4,13 +4,22 @@ import { BACKLOG_AGE_MS_MAX, PROBLEM_MS } from '@streambus/diagnosis/lag'
 
 const REWINDS_MAX = 16
 
-export class RewindLoop {
-  /** The latest rewinds that are at most BACKLOG_AGE_MS_MAX apart, with the age of the record that each returned to. */
-  #rewinds: readonly { readonly atMs: number; readonly ageMs: number }[] = []
+interface Rewind {
+  readonly atMs: number
+  readonly fromOffset: number
+  readonly toOffset: number
+  /** The age of the record at `toOffset`. */
+  readonly ageMs: number
+}
 
-  add(ageMs: number, atMs: number): void {
-    const isNewSeries = atMs - (this.#rewinds.at(-1)?.atMs ?? atMs) > BACKLOG_AGE_MS_MAX
-    this.#rewinds = [...(isNewSeries ? [] : this.#rewinds), { atMs, ageMs }].slice(-REWINDS_MAX)
+export class RewindLoop {
+  #rewinds: readonly Rewind[] = []
+
+  /** A rewind continues the series if it comes soon, and repeats records that the previous one has repeated. */
+  add(rewind: Rewind): void {
+    const last = this.#rewinds.at(-1)
+    const continues = last && rewind.atMs - last.atMs <= BACKLOG_AGE_MS_MAX && rewind.toOffset < last.fromOffset
+    this.#rewinds = [...(continues ? this.#rewinds : []), rewind].slice(-REWINDS_MAX)
   }
 
   /**

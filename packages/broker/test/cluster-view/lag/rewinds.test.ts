@@ -46,3 +46,25 @@ test('a consumer that keeps reading its topic again, up to the latest records, i
   }
   expect([...scenario.causes]).toEqual([])
 })
+
+test('a consumer that works off an import is not reported if its offset sometimes steps back', async () => {
+  const scenario = await started(20)
+  await scenario.run(1, { produces: [10_000, 10_000], processes: [20, 20] })
+  for (let round = 1; round <= 5; round++) {
+    await scenario.run(59, { produces: [0, 0], processes: [20, 20] })
+    for (const partition of [0, 1]) scenario.seek(partition, 1_000 * round - 100)
+  }
+  expect([...scenario.causes]).toEqual([])
+})
+
+test('an operator may restart a replay several times', async () => {
+  const scenario = await started(130)
+  for (let round = 0; round < 3; round++) {
+    await scenario.leave()
+    await scenario.resetOffsets()
+    await scenario.run(5, { fetch: 'never' })
+    await scenario.join()
+    await scenario.run(40, { processes: [6, 6] })
+  }
+  expect([...scenario.causes]).not.toContain('consumer-stuck')
+})
