@@ -15,10 +15,9 @@ interface Rewind {
 export class RewindLoop {
   #rewinds: readonly Rewind[] = []
 
-  /** A rewind continues the series if it comes soon, and repeats records that the previous one has repeated. */
   add(rewind: Rewind): void {
     const last = this.#rewinds.at(-1)
-    const continues = last && rewind.atMs - last.atMs <= BACKLOG_AGE_MS_MAX && rewind.toOffset < last.fromOffset
+    const continues = last && rewind.atMs - last.atMs <= BACKLOG_AGE_MS_MAX && !hasMovedOn(last, rewind)
     this.#rewinds = [...(continues ? this.#rewinds : []), rewind].slice(-REWINDS_MAX)
   }
 
@@ -33,4 +32,12 @@ export class RewindLoop {
     if (last.ageMs - first.ageMs < Math.max(PROBLEM_MS, spanMs / 2)) return false
     return nowMs - last.atMs < Math.max(PROBLEM_MS, (2 * spanMs) / (this.#rewinds.length - 1))
   }
+}
+
+/**
+ * Whether the group has left the records of the earlier rewind behind. The measurements may see only a part of a loop,
+ * so the margin is the length of that rewind.
+ */
+function hasMovedOn({ fromOffset, toOffset }: Rewind, later: Rewind): boolean {
+  return later.toOffset - fromOffset > fromOffset - toOffset
 }

@@ -1,5 +1,6 @@
 // A consumer whose committed offset keeps going back.
 import { expect, test } from 'vitest'
+import { RewindLoop } from '../../../src/cluster-view/lag/rewind-loop.ts'
 import { Scenario } from './scenario.ts'
 
 /** The group has kept up for `seconds`, with 2 records per second in each partition. */
@@ -67,4 +68,11 @@ test('an operator may restart a replay several times', async () => {
     await scenario.run(40, { processes: [6, 6] })
   }
   expect([...scenario.causes]).not.toContain('consumer-stuck')
+})
+
+test('a loop continues when the measurements drift from its first half to its second', () => {
+  const loop = new RewindLoop()
+  for (const [round, toOffset] of [20, 10, 0, 0, 100].entries())
+    loop.add({ atMs: round * 10_000, ageMs: 30_000 + round * 10_000, fromOffset: toOffset + 100, toOffset })
+  expect(loop.isActive(40_000)).toBe(true)
 })
