@@ -146,7 +146,7 @@ const TIMED: readonly Campaign[] = [
   {
     name: 'ageing',
     seconds: 3_000,
-    smoke: '--days 1 --step-ms 0 --only company',
+    smoke: '--days 1 --step-ms 0',
     inputs: ['tests/stress/ageing', ...sources('broker', 'storage-log', 'raft', 'metrics')]
   },
   { name: 'failover-many', args: '--times 1', seconds: 90, smoke: '--times 1 --partitions 6' },

@@ -83,10 +83,10 @@ export function partitionsOf(topic: Topic): number[] {
 }
 
 /** A partition gets more files with its first records. Ids alone would need months to reach every coordinator's. */
-export async function useAllCoordinators(client: ClusterClient): Promise<void> {
+export async function useAllCoordinators(client: ClusterClient, topic = 'orders'): Promise<void> {
   const use = async (id: string): Promise<void> => {
     await TransactionalProducer.open(client, id)
-    await commitOffsets(client, id, [{ topic: 'orders', partition: 0, offset: 0 }])
+    await commitOffsets(client, id, [{ topic, partition: 0, offset: 0 }])
   }
   await Promise.all(Array.from({ length: COUNTS.firstIds }, (_, index) => use(`first-${index}`)))
 }

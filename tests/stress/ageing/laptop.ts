@@ -29,10 +29,9 @@ export async function runLaptop({ days, directory, cleanup, time, levels }: Year
   const dataDir = path.join(directory, 'laptop')
   // An embedded broker inherits no Node options.
   const launcher = path.join(directory, 'node.sh')
-  fs.writeFileSync(launcher, `#!/bin/sh\nexec '${[process.execPath, ...time.nodeArguments].join("' '")}' "$@"\n`, {
-    mode: 0o755
-  })
   const { execPath } = process
+  const command = `exec '${[execPath, ...time.nodeArguments].join("' '")}' "$@"`
+  fs.writeFileSync(launcher, `#!/bin/sh\nexport AGEING_LAUNCHER="$0"\n${command}\n`, { mode: 0o755 })
   Object.assign(process.env, time.environment)
   for (let run = 0; run * RUN.everyDays <= days; run++) {
     process.execPath = launcher
@@ -66,7 +65,10 @@ export async function runLaptop({ days, directory, cleanup, time, levels }: Year
 async function work(client: ClusterClient, run: number): Promise<void> {
   if (run === 0) {
     await createTopic(client, { name: 'orders', partitions: 1 })
-    await useAllCoordinators(client)
+    // Offsets and fates expire after days of running time, which this year does not have. So in `orders`, each of
+    // these groups would store the fate of every run's expired records. The group `reports` covers that case.
+    await createTopic(client, { name: 'empty', partitions: 1 })
+    await useAllCoordinators(client, 'empty')
   }
   for (let count = 0; count < RUN.producers; count++) {
     const producer = await Producer.open(client, { topic: 'orders', lingerMs: 0 })

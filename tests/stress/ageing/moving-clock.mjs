@@ -15,6 +15,8 @@ let hop = { atMs: 0, beforeMs: 0, afterMs: 0 }
 const aheadMs = () => (real.wallMs() < hop.atMs ? hop.beforeMs : hop.afterMs)
 
 if (isMainThread) {
+  // An embedded broker is spawned by an intermediate process, which has to use the launcher too.
+  process.execPath = process.env.AGEING_LAUNCHER ?? process.execPath
   const { statSync } = fs
   fs.statSync = (...args) => {
     const stats = statSync(...args)

@@ -51,7 +51,10 @@ export class TimeMachine {
     aheadMs += byMs
     if (byMs >= MINUTE_MS) this.#moves.push([request.atMs, aheadMs])
     const { port } = this.#server.address() as net.AddressInfo
-    fs.writeFileSync(this.environment.AGEING_CLOCK, JSON.stringify({ port, startMs: aheadMs, moves: this.#moves }))
+    // A broker's worker thread can start at any time, and must not read a partly written file.
+    const file = this.environment.AGEING_CLOCK
+    fs.writeFileSync(`${file}.tmp`, JSON.stringify({ port, startMs: aheadMs, moves: this.#moves }))
+    fs.renameSync(`${file}.tmp`, file)
   }
 
   /** Lets the clocks run about ten times as fast until `work` settles. */
