@@ -43,6 +43,7 @@ export interface ProducerSession extends Session {
   readonly timestamp?: number | undefined
   readonly onAcknowledged?: (acknowledgement: Acknowledgement) => void
   readonly onError?: (of: PartitionRef, error: ErrorName) => void
+  readonly onProducerId?: (id: ProducerId) => void
 }
 
 interface Batch extends ProducerId {
@@ -262,8 +263,11 @@ export class TransactionalProducer {
   }
 }
 
-export function initProducerId(session: Session, transactionalId: string | null): Promise<ProducerId> {
-  return retrying(session, () => requestProducerId(session.client, transactionalId, session.transactionTimeoutMs))
+export async function initProducerId(session: ProducerSession, transactionalId: string | null): Promise<ProducerId> {
+  const { client, transactionTimeoutMs, onProducerId } = session
+  const id = await retrying(session, () => requestProducerId(client, transactionalId, transactionTimeoutMs))
+  onProducerId?.(id)
+  return id
 }
 
 async function send(session: ProducerSession, batch: Batch, firstNodeId?: number): Promise<ErrorName> {

@@ -3,10 +3,11 @@
 import { findCoordinator } from '@streambus/client'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '@streambus/protocol'
 import type { PartitionLedger } from '../../../../faults/safety/ledger.ts'
-import { initProducerId, TransactionalProducer } from '../../../../faults/safety/producers.ts'
+import { initProducerId, type ProducerId, TransactionalProducer } from '../../../../faults/safety/producers.ts'
 import { labelOf, retrying } from '../../../../faults/safety/session.ts'
 import { probeLeader } from '../../../../faults/safety/verify-replica.ts'
 import type { Random } from '../../../kit/random.ts'
+import { holds } from '../../../kit/violation.ts'
 import type { Context } from '../../safety/context.ts'
 import type { ClientProcess } from '../../sim-cluster.ts'
 import type { FateSources } from '../fates/fate-checks.ts'
@@ -43,6 +44,8 @@ export class GroupWorkload implements Workload {
   readonly #processed: Processed
   readonly #admin: GroupAdmin
   readonly #members = new Set<Member>()
+  /** Each producer id and epoch that InitProducerId has returned. */
+  readonly #producerEpochs = new Set<string>()
   #isRunning = false
   #isCalm = false
 
@@ -138,6 +141,13 @@ export class GroupWorkload implements Workload {
     return this.#admin.resetOffset(ledger, offset)
   }
 
+  /** A producer that gets the id and epoch of its predecessor has not fenced it. */
+  #checkFenced({ producerId, producerEpoch }: ProducerId): void {
+    const name = `producer id ${producerId} with epoch ${producerEpoch}`
+    holds(!this.#producerEpochs.has(name), 'ZOMBIE', () => `InitProducerId has returned ${name} twice`)
+    this.#producerEpochs.add(name)
+  }
+
   #startMember(place: number): Member {
     const { cluster } = this.#context
     const { protocol, isCooperative, staticCount, transactionVersion, keepsTransactionalId } = this.#plan
@@ -147,7 +157,8 @@ export class GroupWorkload implements Workload {
     const isClassic = protocol === 'mixed' ? this.#random.chance(0.5) : protocol === 'classic'
     const membership = isClassic ? new ClassicMembership(options, isCooperative) : new ConsumerMembership(options)
     const transactionalId = keepsTransactionalId && place !== NO_PLACE ? `processor-${place}` : process.name
-    const session = { ...process, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS }
+    const onProducerId = (id: ProducerId): void => this.#checkFenced(id)
+    const session = { ...process, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS, onProducerId }
     const producer = transactionVersion && new TransactionalProducer(session, transactionalId, transactionVersion)
     const parts = { membership, producer, processed: this.#processed, commitsWhenIdle: () => !this.#isCalm }
     const consumer = new Consumer({ ...options, ...this.#plan, ...parts })
