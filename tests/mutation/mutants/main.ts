@@ -100,9 +100,15 @@ async function replay([mutant, ...others]: readonly Mutant[], simulator: Simulat
 }
 
 async function measure(mutants: readonly Mutant[], simulators: readonly Simulator[]): Promise<boolean> {
-  const board = new Scoreboard(mutants, console.log)
   const catalog = allMutants()
   const recorded = new Map(Object.entries<number>(JSON.parse(readFileSync(RECORDED_SEEDS, 'utf8'))))
+  // A search can take hours, so each seed is saved at once.
+  const saveSeed = (mutantId: string, seed: number): void => {
+    recorded.set(mutantId, seed)
+    const seeds = Object.fromEntries(catalog.map(({ id }) => [id, recorded.get(id)]))
+    writeFileSync(RECORDED_SEEDS, `${JSON.stringify(seeds, null, 2)}\n`)
+  }
+  const board = new Scoreboard(mutants, console.log, values.record ? saveSeed : undefined)
   await runSeeds(board, {
     catalog,
     simulators,
@@ -113,10 +119,6 @@ async function measure(mutants: readonly Mutant[], simulators: readonly Simulato
     onProgress: console.log
   })
   stopSimulators()
-  if (values.record) {
-    const seeds = Object.fromEntries(catalog.map(({ id }) => [id, board.killingSeeds.get(id) ?? recorded.get(id)]))
-    writeFileSync(RECORDED_SEEDS, `${JSON.stringify(seeds, null, 2)}\n`)
-  }
   const groups = values.tests === undefined ? TEST_GROUPS : [values.tests]
   if (!values['no-tests']) await runTests(board, { groups, jobs: simulators.length, onProgress: console.log })
   await runPlanted(board, simulators.length)

@@ -181,7 +181,8 @@ export const COORDINATOR_MUTANTS: readonly NamedMutant[] = [
     file: 'coordinator/transaction/transaction-shard.ts',
     within: 'init',
     text: 'producerEpoch + 1',
-    replacement: 'producerEpoch'
+    replacement: 'producerEpoch',
+    cluster: ['exactly-once']
   },
   {
     id: 'g23',
@@ -221,7 +222,8 @@ export const COORDINATOR_MUTANTS: readonly NamedMutant[] = [
     file: 'controller/topic-deletion.ts',
     within: 'deletionRecords',
     text: 'offsetOwnerRecords(image, topic)',
-    replacement: '[]'
+    replacement: '[]',
+    cluster: ['topics', 'groups', 'crashes']
   },
   {
     id: 'g28',

@@ -88,7 +88,8 @@ export const INDEPENDENT_MUTANTS: readonly NamedMutant[] = [
     file: 'controller/cluster-reconciler.ts',
     within: '#removeDecommissioned',
     text: 'each.nodeId === nodeId && isAlive(each)',
-    replacement: 'each.nodeId === nodeId'
+    replacement: 'each.nodeId === nodeId',
+    cluster: ['membership']
   },
   {
     id: 'b16',

@@ -88,7 +88,8 @@ export const RECOVERY_MUTANTS: readonly NamedMutant[] = [
     file: 'coordinator/transaction/interrupted.ts',
     within: 'mustFenceProducer',
     text: 'if (otherIds.some(id => image.brokers.get(id)?.isFenced)) return true',
-    replacement: 'if (otherIds.some(id => image.brokers.get(id)?.isFenced)) return false'
+    replacement: 'if (otherIds.some(id => image.brokers.get(id)?.isFenced)) return false',
+    cluster: ['undelete', 'transactions']
   },
   {
     id: 'u6',
@@ -96,7 +97,8 @@ export const RECOVERY_MUTANTS: readonly NamedMutant[] = [
     file: 'coordinator/transaction/interrupted.ts',
     within: 'checkLeader',
     text: 'image.retained.byId(topicId) !== undefined',
-    replacement: 'false'
+    replacement: 'false',
+    cluster: ['undelete']
   },
   {
     id: 'u7',

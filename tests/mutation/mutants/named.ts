@@ -333,7 +333,8 @@ export const NAMED_MUTANTS: readonly NamedMutant[] = [
     file: 'controller/membership.ts',
     within: '#promoteLearners',
     text: 'this.#isPromotable(each)',
-    replacement: 'false'
+    replacement: 'false',
+    cluster: ['membership']
   },
   {
     id: 'f8',

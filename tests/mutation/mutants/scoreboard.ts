@@ -6,30 +6,28 @@ const BY_SEEDS_PERCENT_MIN = 80
 const BY_ALL_PERCENT_MIN = 95
 
 type PlantedBug = Mutant & { readonly killedBy: TestName }
+/** Receives the id of a named mutant, and the seed that has killed it. */
+type SaveSeed = (id: string, seed: number) => void
 
 export class Scoreboard {
   readonly planted: readonly PlantedBug[]
   /** The mutants that run on seeds: all except the planted bugs. */
   readonly #mutants: readonly Mutant[]
   readonly #print: (line: string) => void
+  readonly #saveSeed: SaveSeed | undefined
   readonly #killers = new Map<Mutant, 'seed' | 'test'>()
-  readonly #killingSeeds = new Map<string, number>()
   readonly #passed = new Map<Mutant, { seeds: number; files: number }>()
   #hasFailedSeed = false
 
-  constructor(mutants: readonly Mutant[], print: (line: string) => void) {
+  constructor(mutants: readonly Mutant[], print: (line: string) => void, saveSeed?: SaveSeed) {
     this.planted = mutants.filter((mutant): mutant is PlantedBug => mutant.killedBy !== undefined)
     this.#mutants = mutants.filter(({ killedBy }) => killedBy === undefined)
     this.#print = print
+    this.#saveSeed = saveSeed
   }
 
   get alive(): readonly Mutant[] {
     return this.#mutants.filter(mutant => !this.#killers.has(mutant))
-  }
-
-  /** By the id of a named mutant, the seed that has killed it. */
-  get killingSeeds(): ReadonlyMap<string, number> {
-    return this.#killingSeeds
   }
 
   /** Counters for the seeds and test files that have passed although the mutant changed a value in them. */
@@ -49,7 +47,7 @@ export class Scoreboard {
 
   killedBySeed(mutant: Mutant, seed: number, invariant: string): void {
     this.#killers.set(mutant, 'seed')
-    if (mutant.name !== undefined) this.#killingSeeds.set(mutant.id, seed)
+    if (mutant.name !== undefined) this.#saveSeed?.(mutant.id, seed)
     const replay = `npm run test:long mutants -- --only ${mutant.id} --seed ${seed} --trace`
     this.#line('killed', mutant, `by seed ${seed} with ${invariant} (${replay})`)
   }

@@ -144,6 +144,19 @@ test.each([
   expect(board.finish(true)).toBe(hasPassed)
 })
 
+test('the seed that kills a named mutant is saved before the run ends', () => {
+  const saved: [string, number][] = []
+  const [named, generated] = [mutant('a', { name: 'a fault' }), mutant('b')]
+  const board = new Scoreboard(
+    [named, generated],
+    () => {},
+    (id, seed) => saved.push([id, seed])
+  )
+  board.killedBySeed(named, 7, 'LOST')
+  board.killedBySeed(generated, 8, 'LOST')
+  expect(saved).toEqual([['a', 7]])
+})
+
 test('a named mutant must be killed by a seed, or be equivalent and survive', () => {
   const outcomes = (named: Mutant): boolean[] =>
     ['seed', 'test', 'none'].map(killer => {
