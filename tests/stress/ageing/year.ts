@@ -20,6 +20,11 @@ const MOVES_PER_DAY = 2
 const SETTLE_MS = 250
 /** It comes before the judged days, because V8 compiles the periodic tasks during it, as in a real first month. */
 const SLOW_DAY = 20
+/**
+ * Broker 3 loses its disk before the judged days, and again near their end. Its catch-up enlarges the Raft leader's
+ * msgpackr buffer to as much as four times a Raft message of 1 MiB. In mid-year, that one step would look like growth.
+ */
+const replacementDays = (days: number): number[] => [25, Math.max(1, days - 10)]
 const PERIOD_DAYS = { sample: 5, restart: 10, incident: 30 }
 const OWN_DIRECTORIES = ['__consumer_offsets', '__transaction_state', '__cluster_metadata', '.history']
 const DIRECTORIES = [...OWN_DIRECTORIES, ...COPIED_TOPICS]
@@ -58,7 +63,7 @@ export class Year {
     for (this.#day = 1; this.#day <= days; this.#day++) {
       await this.#deploy()
       await (stepMs > 0 && this.#day === Math.min(days, SLOW_DAY) ? this.#liveSlowly() : this.#live())
-      if (this.#day === Math.ceil(days / 2)) await this.#replaceBroker()
+      if (replacementDays(days).includes(this.#day)) await this.#replaceBroker()
       if (this.#day % PERIOD_DAYS.sample === 0) await this.#sample()
       if (this.#day % PERIOD_DAYS.restart === 1) await this.#restartBrokers()
     }
