@@ -37,9 +37,10 @@ export function isRising(progress: PartitionProgress, observed: ObservedGroup): 
 
 /** The partitions whose backlog keeps ageing, with no end in sight. */
 export function ageingPartitions(observed: ObservedGroup): PartitionProgress[] {
-  const { partitions } = observed
-  // A consumer that works off a backlog may serve its partitions one after another.
-  const busyOwners = new Set(partitions.filter(({ age }) => age?.isWorkedOff).map(({ owner }) => owner))
+  const { partitions, growingMs } = observed
+  // A consumer that works off a backlog may serve its partitions one after another. The total lag then does not grow.
+  const workedOff = growingMs < PROBLEM_MS ? partitions.filter(({ age }) => age?.isWorkedOff) : []
+  const busyOwners = new Set(workedOff.map(({ owner }) => owner))
   return partitions.filter(
     each => isRising(each, observed) && (each.age?.risesAcrossRuns || !busyOwners.has(each.owner))
   )

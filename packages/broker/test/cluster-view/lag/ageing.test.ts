@@ -53,6 +53,14 @@ test('a group that slows down has a finding from the time that its backlog is 60
   )
 }, 120_000)
 
+test('a partition whose lag has passed its peak does not hide that the lag of the group grows', async () => {
+  const scenario = await started('consumer', 40)
+  await scenario.run(1, { produces: [2, 100], processes: [0, 0] })
+  const slow = { produces: [2, 0], processes: [0.2, 1], commitSeconds: 20 }
+  while (scenario.ageSeconds < 60) await scenario.run(1, slow)
+  expect([...scenario.causes]).toEqual(['consumer-slow'])
+})
+
 test('a backfill that the group works off is no finding', async () => {
   const backfills = fc.record({
     protocol: protocols,
