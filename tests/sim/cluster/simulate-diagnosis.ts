@@ -51,7 +51,7 @@ class DiagnosisRun {
   /** When the receiver first failed. */
   #receiverFaultMs = Number.POSITIVE_INFINITY
   #hasReceiverFailed = false
-  /** By broker id and notification name, the times at which the broker's diagnosis had the finding. */
+  /** By broker id and a notification's claim, the times at which the broker's diagnosis had the finding. */
   readonly #sightings = new Map<string, number[]>()
   /** The periods in which a broker could not reach all others. */
   readonly #outages: { readonly id: number; readonly fromMs: number; toMs: number }[] = []
@@ -98,8 +98,11 @@ class DiagnosisRun {
     this.#cluster.loop.runMsMax += NOTIFY_CLOSE_MS_MAX
     await this.#cluster.until(() => (unclosed() ? `${unclosed()?.name} is not closed` : null), NOTIFY_CLOSE_MS_MAX)
     receiver.checkNoRepeats((earlier, later) => wasCutOff(earlier) || wasCutOff(later))
-    const isFounded = ({ senderId, name, atMs }: Notification): boolean =>
-      this.#sightings.get(`${senderId} ${name}`)?.some(seenMs => Math.abs(seenMs - atMs) <= 2 * ROUND_MS) === true
+    const isFounded = ({ senderId, claims, atMs }: Notification): boolean =>
+      claims.length > 0 &&
+      claims.every(claim =>
+        this.#sightings.get(`${senderId} ${claim}`)?.some(seenMs => Math.abs(seenMs - atMs) <= 2 * ROUND_MS)
+      )
     const late = receiver.notifications.find(each => each.type === 'opened' && !isFounded(each) && !wasCutOff(each))
     holds(late === undefined, 'UNFOUNDED', () => `its sender did not see the problem: ${JSON.stringify(late)}`)
     const witnessId = this.#cluster.ids.find(id => !this.#touched.has(id)) ?? 0
@@ -177,8 +180,8 @@ class DiagnosisRun {
     for (const incident of copy?.incidents ?? []) {
       this.#count(incident.cause)
       for (const { cause, subject } of [incident, ...incident.consequences]) {
-        const key = `${id} ${cause} ${subject.name}`.trim()
-        this.#sightings.set(key, [...(this.#sightings.get(key) ?? []), this.#cluster.nowMs])
+        for (const key of [`${id} ${cause}`, `${id} ${cause} ${subject.name}`])
+          this.#sightings.getOrInsert(key, []).push(this.#cluster.nowMs)
       }
       // Without a quorum, an isolated leader is not replaced. On its return it removes intact followers from the ISR.
       const isExplained = (cause: string): boolean =>

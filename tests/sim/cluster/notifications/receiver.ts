@@ -19,13 +19,15 @@ export interface Notification {
   readonly incidentKey: string
   /** The cause and the subject's name. */
   readonly name: string
+  /** Its name, or the causes that a digest lists. */
+  readonly claims: readonly string[]
   readonly senderId: number
   readonly atMs: number
 }
 
 interface Body {
   readonly type: string
-  readonly data: { id: string; key: string } & Pick<Finding, 'cause' | 'subject'>
+  readonly data: { id: string; key: string; incident_count: number } & Pick<Finding, 'cause' | 'subject' | 'evidence'>
 }
 
 export class Receiver {
@@ -74,7 +76,9 @@ export class Receiver {
       const name = `${data.cause} ${data.subject.name}`.trim()
       const { id, key, cause } = data
       const about = { id, key, cause, name, incidentKey: incidentKeyOf(data), messageId: headers['webhook-id'] ?? '' }
-      this.notifications.push({ type: type.replace('incident.', ''), ...about, senderId, atMs: cluster.nowMs })
+      const claims =
+        data.incident_count > 1 ? data.evidence.flatMap(line => line.match(/^[a-z-]+(?=: )/) ?? []) : [name]
+      this.notifications.push({ type: type.replace('incident.', ''), ...about, claims, senderId, atMs: cluster.nowMs })
       cluster.trace.add(`NOTIFICATION from n${senderId}: ${type} ${name} ${id}`)
       this.#onNotified(senderId)
     }
