@@ -1,4 +1,5 @@
 // Copies a topic exactly once, doubling each number, until killed. Arguments: bootstrap, from, to, id.
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type EachBatchPayload, Kafka, type KafkaMessage, logLevel, type Producer } from 'kafkajs'
 
 const ABORT_EACH = 7
@@ -17,16 +18,27 @@ let producer = await openProducer()
 let transactions = 0
 for (;;) await consume()
 
-/** The new producer epoch aborts the previous producer's open transaction, and resets the sequences. */
+/**
+ * KafkaJS reads a group's offsets without waiting for a commit in progress, so the previous producer's transaction must
+ * end first. `transaction()` waits for that, and `connect()` does not.
+ */
 async function openProducer(): Promise<Producer> {
-  const opened = kafka.producer({
-    transactionalId,
-    idempotent: true,
-    maxInFlightRequests: 1,
-    transactionTimeout: 60_000
-  })
-  await opened.connect()
-  return opened
+  for (; ; await sleep(100)) {
+    const opened = kafka.producer({
+      transactionalId,
+      idempotent: true,
+      maxInFlightRequests: 1,
+      transactionTimeout: 60_000
+    })
+    try {
+      await opened.connect()
+      await (await opened.transaction()).abort()
+      return opened
+    } catch (error) {
+      console.error(`no producer yet: ${String(error)}`)
+      await opened.disconnect().catch(() => undefined)
+    }
+  }
 }
 
 /** Until the consumer gives up. */
