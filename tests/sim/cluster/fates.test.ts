@@ -3,6 +3,7 @@
 import { commitOffsets, coordinatorOf, fetchCommitted, setConfigs } from '@streambus/client'
 import { FATES, sumFates } from '@streambus/diagnosis/fates'
 import {
+  fetchApi,
   joinGroupApi,
   leaveGroupApi,
   offsetCommitApi,
@@ -44,6 +45,11 @@ async function join(cluster: SimCluster, groupId: string) {
   return {
     async fetch(from: PartitionRef, fromOffset: number) {
       await readReplica((await client.leader('orders', from.index)).connection, from, { fromOffset })
+    },
+    async fetchOnce(fetchOffset: number) {
+      const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }]
+      const { connection } = await client.leader('orders', 0)
+      await connection.send(fetchApi, { maxWaitMs: 0, minBytes: 0, maxBytes: 1, topics }, { version: 12 })
     },
     async commit(committedOffset: number) {
       const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }]
@@ -129,6 +135,19 @@ test('a skipped record is finished once the group has gone back to it', () =>
     await billing.fetch(orders, 5)
     await billing.commit(10)
     expect(await fatesOf(cluster, [4, 5])).toEqual({ billing: ['skipped seek', 'finished'] })
+  }))
+
+test('a new member that commits between OFFSET_OUT_OF_RANGE and its next fetch is not taken for an admin client', () =>
+  withSimCluster(OPTIONS, async cluster => {
+    const orders = await createOrders(cluster)
+    const earlier = await join(cluster, 'billing')
+    await earlier.commit(0)
+    await earlier.leave()
+    await cluster.until(async () => ((await cluster.admin.deleteRecords(orders, 4)) ? null : 'DeleteRecords fails'))
+    const billing = await join(cluster, 'billing')
+    await billing.fetchOnce(0)
+    await billing.commit(10)
+    expect(await fatesOf(cluster, [3, 4])).toEqual({ billing: ['deleted delete-records', 'skipped no-offset'] })
   }))
 
 test('a topic that is deleted in use is one incident for all its groups, until it is undeleted', () =>

@@ -22,7 +22,7 @@ export interface FetchEvidence {
   readonly received: readonly Span[]
   /** The offsets that any consumer of the group may have received. None has received the others from this replica. */
   readonly doubtful: readonly Span[]
-  /** The offsets that the consumer has jumped over after OFFSET_OUT_OF_RANGE. */
+  /** The offsets that the consumer has jumped over after OFFSET_OUT_OF_RANGE; an empty span until it fetches again. */
   readonly missed: readonly Span[]
   /** Where the consumer began to fetch; −1 if that is unknown. */
   readonly firstOffset: number

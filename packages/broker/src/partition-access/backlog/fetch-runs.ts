@@ -47,7 +47,7 @@ export class FetchRuns {
   /** Oldest first. */
   #runs: Run[] = []
   #claims: Claim[] = []
-  #outOfRange: { readonly connectionId: number; readonly offset: number } | null = null
+  #outOfRange: (Request & { readonly offset: number }) | null = null
   /** The end of the runs that were dropped. */
   #droppedOffset = 0
   #hasDroppedClaims = false
@@ -89,8 +89,8 @@ export class FetchRuns {
   }
 
   /** Records a fetch below the log start. */
-  addOutOfRange({ connectionId }: Request, offset: number): void {
-    this.#outOfRange = { connectionId, offset }
+  addOutOfRange({ connectionId, atMs }: Request, offset: number): void {
+    this.#outOfRange = { connectionId, atMs, offset }
   }
 
   claim(group: string, offset: number, atMs: number): void {
@@ -113,7 +113,11 @@ export class FetchRuns {
     const rivals = this.#claims.filter(each => each.group !== group && nowMs - each.atMs < CLAIM_MS)
     const runs = this.#runs.filter(({ lastMs }) => lastMs >= sinceMs)
     const latest = runs.at(-1)
-    if (latest === undefined) return { received: [], missed: [], firstOffset: -1, latest: null }
+    if (latest === undefined) {
+      const failed = this.#outOfRange
+      const isOwn = failed !== null && failed.atMs >= sinceMs && rivals.length === 0
+      return { received: [], missed: isOwn ? [[failed.offset, failed.offset]] : [], firstOffset: -1, latest: null }
+    }
     const isAlone = rivals.length === 0 && !runs.some(each => overlap(each, latest))
     const { fromOffset } = runs[0] as Run
     const isStartKnown = runs.every(each => each.fromOffset === fromOffset || !runs.some(other => overlap(each, other)))

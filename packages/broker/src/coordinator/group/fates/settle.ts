@@ -75,7 +75,8 @@ function decidePassed(head: LedgerHead, facts: Case, offset: number): Decision |
   const isMissed = includes(fetches.missed, offset)
   if (!isReset && !isMissed && includes(fetches.doubtful, offset)) return UNKNOWN
   if (offset < log.startOffset) return removalOf(log, offset)
-  const hadNoOffset = isMissed || head.committedOffset < 0 || commit?.isFirst === true
+  const isOutOfRange = isMissed || (fetches.latest === null && fetches.missed.length > 0)
+  const hadNoOffset = isOutOfRange || head.committedOffset < 0 || commit?.isFirst === true
   // KafkaJS's admin client joins the group in place of its consumers, and commits without fetching.
   const isSuccessor = consumer?.kind === 'member' && (head.memberId ?? consumer.memberId) !== consumer.memberId
   const mayBeAdmin = consumer?.kind === 'standalone' || (isSuccessor && !hadNoOffset)
