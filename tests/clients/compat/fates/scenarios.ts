@@ -249,6 +249,8 @@ async function untilPositioned(stage: Stage, partitions: number[]): Promise<void
       await sleep(750)
       expect(stage.processed).toContain(value)
     })
+  // KafkaJS may look up the end offset twice, and take the later result for committed. It then omits one commit.
+  await stage.untilProcessed(await stage.write(partitions))
 }
 
 async function newGroup(stage: Stage): Promise<void> {
@@ -299,7 +301,8 @@ async function addedWithoutCommits(stage: Stage): Promise<void> {
   await untilPositioned(stage, [0])
   await stage.addPartition()
   const values = await stage.write([3])
-  await stage.start({ config })
+  // The fetches of two consumers with one client id prove nothing about the group, which then reads the records again.
+  await stage.start({ config: { ...config, 'client.id': `${stage.name}-second` } })
   await stage.untilProcessed(values)
   await sleep(OBSERVATION_MS)
   const count = stage.processed.length
