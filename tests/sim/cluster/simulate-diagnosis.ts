@@ -97,6 +97,8 @@ class DiagnosisRun {
     const unclosed = (): Notification | undefined => receiver.open.find(each => !isForgotten(each))
     this.#cluster.loop.runMsMax += NOTIFY_CLOSE_MS_MAX
     await this.#cluster.until(() => (unclosed() ? `${unclosed()?.name} is not closed` : null), NOTIFY_CLOSE_MS_MAX)
+    // The diagnosis that justifies the last closing may not have been read yet.
+    await this.#cluster.sleep(ROUND_MS)
     receiver.checkNoRepeats((earlier, later) => wasCutOff(earlier) || wasCutOff(later))
     const isFounded = ({ senderId, claims, atMs }: Notification): boolean =>
       claims.length > 0 &&
