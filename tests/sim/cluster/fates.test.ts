@@ -137,7 +137,7 @@ test('a skipped record is finished once the group has gone back to it', () =>
     expect(await fatesOf(cluster, [4, 5])).toEqual({ billing: ['skipped seek', 'finished'] })
   }))
 
-test('a new member that commits between OFFSET_OUT_OF_RANGE and its next fetch is not taken for an admin client', () =>
+test('a member that commits between OFFSET_OUT_OF_RANGE and its next fetch has skipped for lack of an offset', () =>
   withSimCluster(OPTIONS, async cluster => {
     const orders = await createOrders(cluster)
     const earlier = await join(cluster, 'billing')
