@@ -1,6 +1,6 @@
 // Checks every broker's diagnosis and the notifications while random faults hit some brokers, and after healing.
 // Faults must outlast the hold times, so this is a scenario of its own: those of `safety` last only seconds.
-import { type Diagnosis, hasEnded, identityOf } from '@streambus/diagnosis'
+import { type Diagnosis, hasEnded, identityOf, incidentKeyOf } from '@streambus/diagnosis'
 import { shuffled } from '../kit/random.ts'
 import { holds } from '../kit/violation.ts'
 import { NOTIFY_SETTINGS, type Notification, Receiver } from './notifications/receiver.ts'
@@ -51,7 +51,7 @@ class DiagnosisRun {
   /** When the receiver first failed. */
   #receiverFaultMs = Number.POSITIVE_INFINITY
   #hasReceiverFailed = false
-  /** By broker id and a notification's claim, the times at which the broker's diagnosis had the finding. */
+  /** By broker id and a notification's claim or incident key, the times at which the broker's diagnosis had the finding. */
   readonly #sightings = new Map<string, number[]>()
   /** The periods in which a broker could not reach all others. */
   readonly #outages: { readonly id: number; readonly fromMs: number; toMs: number }[] = []
@@ -100,17 +100,23 @@ class DiagnosisRun {
     // The diagnosis that justifies the last closing may not have been read yet.
     await this.#cluster.sleep(ROUND_MS)
     receiver.checkNoRepeats((earlier, later) => wasCutOff(earlier) || wasCutOff(later))
-    const isFounded = ({ senderId, claims, atMs }: Notification): boolean =>
-      claims.length > 0 &&
-      claims.every(claim =>
-        this.#sightings.get(`${senderId} ${claim}`)?.some(seenMs => Math.abs(seenMs - atMs) <= 2 * ROUND_MS)
-      )
-    const late = receiver.notifications.find(each => each.type === 'opened' && !isFounded(each) && !wasCutOff(each))
+    const late = receiver.notifications.find(
+      each => each.type === 'opened' && !this.#isFounded(each) && !wasCutOff(each)
+    )
     holds(late === undefined, 'UNFOUNDED', () => `its sender did not see the problem: ${JSON.stringify(late)}`)
     const witnessId = this.#cluster.ids.find(id => !this.#touched.has(id)) ?? 0
     this.counts.set('closings', this.#oracle.checkClosings(receiver.notifications))
     this.counts.set('revisions', this.#oracle.checkRevisions(receiver.notifications, witnessId, this.#receiverFaultMs))
     this.counts.set('notifications', receiver.notifications.length)
+  }
+
+  /** An opening that a failing receiver has delayed may name an earlier cause of an incident that still lasts. */
+  #isFounded({ senderId, claims, incidentKey, atMs }: Notification): boolean {
+    const timesOf = (id: number, key: string): number[] => this.#sightings.get(`${id} ${key}`) ?? []
+    const isSeen = (key: string): boolean => timesOf(senderId, key).some(ms => Math.abs(ms - atMs) <= 2 * ROUND_MS)
+    const wasSeen = (key: string): boolean => this.#cluster.ids.some(id => timesOf(id, key).some(ms => ms <= atMs))
+    const mayBeDelayed = this.#receiverFaultMs <= atMs && isSeen(incidentKey)
+    return claims.length > 0 && claims.every(claim => isSeen(claim) || (mayBeDelayed && wasSeen(claim)))
   }
 
   async #inject(fault: (typeof FAULTS)[number], [id = 0, other = 0]: readonly number[]): Promise<void> {
@@ -181,9 +187,9 @@ class DiagnosisRun {
     const hasJustHealed = this.#outages.some(({ toMs }) => Math.abs(this.#cluster.nowMs - toMs) <= ROUND_MS)
     for (const incident of copy?.incidents ?? []) {
       this.#count(incident.cause)
-      for (const { cause, subject } of [incident, ...incident.consequences]) {
-        for (const key of [`${id} ${cause}`, `${id} ${cause} ${subject.name}`])
-          this.#sightings.getOrInsert(key, []).push(this.#cluster.nowMs)
+      for (const each of [incident, ...incident.consequences]) {
+        for (const key of [each.cause, `${each.cause} ${each.subject.name}`, incidentKeyOf(each)])
+          this.#sightings.getOrInsert(`${id} ${key}`, []).push(this.#cluster.nowMs)
       }
       // Without a quorum, an isolated leader is not replaced. On its return it removes intact followers from the ISR.
       const isExplained = (cause: string): boolean =>
