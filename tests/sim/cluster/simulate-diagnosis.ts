@@ -51,7 +51,7 @@ class DiagnosisRun {
   /** When the receiver first failed. */
   #receiverFaultMs = Number.POSITIVE_INFINITY
   #hasReceiverFailed = false
-  /** By broker id and a notification's claim or incident key, the times at which the broker's diagnosis had the finding. */
+  /** By broker id and a notification's claim or incident key, the times at which its diagnosis had the finding. */
   readonly #sightings = new Map<string, number[]>()
   /** The periods in which a broker could not reach all others. */
   readonly #outages: { readonly id: number; readonly fromMs: number; toMs: number }[] = []

@@ -59,7 +59,7 @@ export class SubjectOracle {
         const told = received.filter(({ id }) => id === last?.id)
         if (atMs - sinceMs < TELL_MS || told.length === 0 || told.at(-1)?.type === 'closed') continue
         if (told[0]?.cause !== cause) revisions.add(`${last?.id} ${cause}`)
-        const isTold = told.some(each => each.cause === cause)
+        const isTold = told.some(each => each.cause === cause || each.claims.includes(cause))
         holds(isTold, 'NOT_REVISED', () => `${cause} has lasted since ${sinceMs}, but ${JSON.stringify(told)}`)
       }
     }
