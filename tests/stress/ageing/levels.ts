@@ -1,7 +1,7 @@
 // Collects the campaign's figures, and decides whether each of them levels off.
 import fs from 'node:fs'
 import path from 'node:path'
-import { median } from '../../../tools/quantile.ts'
+import { quantile } from '../../../tools/quantile.ts'
 import type { TimeMachine } from './time-machine.ts'
 
 /** How much a figure may grow from the early samples to the late ones. */
@@ -12,6 +12,8 @@ const ALLOWANCES: Readonly<Record<string, number>> = {
   '.history size, KiB': 2_048,
   // The Raft log varies by a segment of 2 MiB.
   '__cluster_metadata size, KiB': 1_024,
+  // The store varies between 0.7 and 2 MiB from day to day, with the cuts that it has not deleted yet.
+  'store: other size, KiB': 1_024,
   // Each arena of glibc's allocator stays at its peak size, and those peaks rise ever more slowly for months.
   'RSS, MiB': 48,
   MiB: 0.5,
@@ -47,14 +49,19 @@ export class Levels {
   }
 
   /**
-   * Compares the median of the first third of the days from `fromDay` on with that of the last third. A figure
-   * without samples in both periods fails.
+   * Compares the median of the first third of the days from `fromDay` on with that of the last third. For a time, it
+   * compares the lower quartile, because a busy host only adds to it. A figure without samples in both periods fails.
    */
   judge(fromDay: number, lastDay: number): void {
     const third = (lastDay - fromDay) / 3
     for (const [name, samples] of this.#samples) {
+      const fraction = /, ms(\/s)?$/.test(name) ? 0.25 : 0.5
       const [early, late] = [fromDay, lastDay - third].map(startDay => {
-        return median(samples.filter(({ day }) => day >= startDay && day <= startDay + third).map(({ value }) => value))
+        const period = samples.filter(({ day }) => day >= startDay && day <= startDay + third)
+        return quantile(
+          period.map(({ value }) => value),
+          fraction
+        )
       }) as [number, number]
       this.checkGrowth(name, early, late)
     }
