@@ -6,6 +6,8 @@ import type { TimeMachine } from './time-machine.ts'
 
 /** How much a figure may grow from the early samples to the late ones. */
 const GROWTH_MAX = 0.1
+/** Restarts of the same data vary by 25 % on a shared host, so a dozen samples cannot show a smaller growth. */
+const TIME_GROWTH_MAX = 0.5
 /** Growth below these amounts is accepted. The first entry applies with which a figure's name ends. */
 const ALLOWANCES: Readonly<Record<string, number>> = {
   // The history of events reaches back for years, and levels off only at its limit of 1 MiB for each kind.
@@ -55,7 +57,7 @@ export class Levels {
   judge(fromDay: number, lastDay: number): void {
     const third = (lastDay - fromDay) / 3
     for (const [name, samples] of this.#samples) {
-      const fraction = /, ms(\/s)?$/.test(name) ? 0.25 : 0.5
+      const fraction = isTime(name) ? 0.25 : 0.5
       const [early, late] = [fromDay, lastDay - third].map(startDay => {
         const period = samples.filter(({ day }) => day >= startDay && day <= startDay + third)
         return quantile(
@@ -71,10 +73,14 @@ export class Levels {
     const [, allowance = 0] = Object.entries(ALLOWANCES).find(([ending]) => name.endsWith(ending)) ?? []
     this.check(
       name,
-      late - early <= Math.max(early * GROWTH_MAX, allowance),
+      late - early <= Math.max(early * (isTime(name) ? TIME_GROWTH_MAX : GROWTH_MAX), allowance),
       `${early.toFixed(1)}, then ${late.toFixed(1)}`
     )
   }
+}
+
+function isTime(name: string): boolean {
+  return /, ms(\/s)?$/.test(name)
 }
 
 export interface MeasuredBroker {
