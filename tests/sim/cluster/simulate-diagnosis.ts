@@ -4,7 +4,7 @@ import { type Diagnosis, hasEnded, identityOf, incidentKeyOf } from '@streambus/
 import { shuffled } from '../kit/random.ts'
 import { holds } from '../kit/violation.ts'
 import { NOTIFY_SETTINGS, type Notification, Receiver } from './notifications/receiver.ts'
-import { SubjectOracle } from './notifications/subject-oracle.ts'
+import { SubjectOracle, TELL_MS } from './notifications/subject-oracle.ts'
 import { type ClusterOutcome, outcomeOf } from './outcome.ts'
 import { SimCluster } from './sim-cluster.ts'
 
@@ -48,8 +48,6 @@ class DiagnosisRun {
   readonly #diskRepairs: (() => void)[] = []
   readonly #receiver: Receiver
   readonly #oracle = new SubjectOracle()
-  /** When the receiver first failed. */
-  #receiverFaultMs = Number.POSITIVE_INFINITY
   #hasReceiverFailed = false
   /** By broker id and a notification's claim or incident key, the times at which its diagnosis had the finding. */
   readonly #sightings = new Map<string, number[]>()
@@ -74,7 +72,6 @@ class DiagnosisRun {
       this.#receiver.behavior = random.pick([200, 200, 200, 200, 503, 'hang'] as const)
       this.#hasReceiverFailed ||= this.#receiver.behavior !== 200
       await this.#inject(random.pick(FAULTS), shuffled(random, victims))
-      if (this.#hasReceiverFailed) this.#receiverFaultMs = Math.min(this.#receiverFaultMs, cluster.nowMs)
       const waitMs = random.pick([0, 8_000, 25_000, DETECTION_MS])
       await cluster.sleep(waitMs)
       if (waitMs === DETECTION_MS) this.#checkDetection()
@@ -106,16 +103,19 @@ class DiagnosisRun {
     holds(late === undefined, 'UNFOUNDED', () => `its sender did not see the problem: ${JSON.stringify(late)}`)
     const witnessId = this.#cluster.ids.find(id => !this.#touched.has(id)) ?? 0
     this.counts.set('closings', this.#oracle.checkClosings(receiver.notifications))
-    this.counts.set('revisions', this.#oracle.checkRevisions(receiver.notifications, witnessId, this.#receiverFaultMs))
+    this.counts.set('revisions', this.#oracle.checkRevisions(receiver, witnessId))
     this.counts.set('notifications', receiver.notifications.length)
   }
 
-  /** An opening that a failing receiver has delayed may name an earlier cause of an incident that still lasts. */
+  /**
+   * An opening that a failing receiver has delayed may name an earlier cause of an incident that still lasts: it does
+   * not wait while the update is gathered. `checkRevisions` requires that update.
+   */
   #isFounded({ senderId, claims, incidentKey, atMs }: Notification): boolean {
     const timesOf = (id: number, key: string): number[] => this.#sightings.get(`${id} ${key}`) ?? []
     const isSeen = (key: string): boolean => timesOf(senderId, key).some(ms => Math.abs(ms - atMs) <= 2 * ROUND_MS)
     const wasSeen = (key: string): boolean => this.#cluster.ids.some(id => timesOf(id, key).some(ms => ms <= atMs))
-    const mayBeDelayed = this.#receiverFaultMs <= atMs && isSeen(incidentKey)
+    const mayBeDelayed = atMs - this.#receiver.recoveredMs(atMs) < TELL_MS && isSeen(incidentKey)
     return claims.length > 0 && claims.every(claim => isSeen(claim) || (mayBeDelayed && wasSeen(claim)))
   }
 

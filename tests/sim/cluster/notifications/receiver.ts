@@ -38,6 +38,7 @@ export class Receiver {
   behavior: number | 'hang' = 200
   /** The brokers that cannot reach the receiver. */
   readonly cutOffIds = new Set<number>()
+  readonly #failuresMs: number[] = []
   readonly #cluster: SimCluster
   readonly #onNotified: (senderId: number) => void
 
@@ -51,6 +52,13 @@ export class Receiver {
   get open(): Notification[] {
     const closedIds = new Set(this.notifications.filter(({ type }) => type === 'closed').map(({ id }) => id))
     return this.notifications.filter(({ type, id }) => type === 'opened' && !closedIds.has(id))
+  }
+
+  /** When it first accepted a notification after its last failure before `atMs`. Until then, the sender may back off. */
+  recoveredMs(atMs: number): number {
+    const failedMs = this.#failuresMs.findLast(ms => ms <= atMs)
+    if (failedMs === undefined) return Number.NEGATIVE_INFINITY
+    return this.notifications.find(each => each.atMs > failedMs)?.atMs ?? Number.POSITIVE_INFINITY
   }
 
   /** `isExcused` says whether a message's sender failed or was cut off before it could tell the others. */
@@ -69,6 +77,7 @@ export class Receiver {
     const { behavior } = this
     const cluster = this.#cluster
     if (this.cutOffIds.has(senderId)) throw Object.assign(new Error('no route'), { code: 'ENETUNREACH' })
+    if (body !== null && behavior !== 200) this.#failuresMs.push(cluster.nowMs)
     if (body === null) this.heartbeatsMs.push(cluster.nowMs)
     else if (behavior === 'hang') return new Promise(() => {})
     else if (behavior === 200) {

@@ -2,10 +2,10 @@
 // while the subject's incident lasts.
 import { type Diagnosis, type Finding, hasEnded, incidentKeyOf } from '@streambus/diagnosis'
 import { holds } from '../../kit/violation.ts'
-import type { Notification } from './receiver.ts'
+import type { Notification, Receiver } from './receiver.ts'
 
 /** The time for gathering an update, choosing a sender and sending the messages before it. */
-const TELL_MS = 45_000
+export const TELL_MS = 45_000
 /** A sender's diagnosis is read within this time of its notification. */
 const READ_MS = 2_000
 
@@ -40,24 +40,22 @@ export class SubjectOracle {
     return closings.length
   }
 
-  /**
-   * Checks the causes that a broker without faults saw until `untilMs`, while the receiver worked. Returns the number
-   * of revisions among them.
-   */
-  checkRevisions(notifications: readonly Notification[], witnessId: number, untilMs: number): number {
+  /** Checks the causes that a broker without faults saw while the receiver worked. Returns the number of revisions. */
+  checkRevisions(receiver: Receiver, witnessId: number): number {
     const revisions = new Set<string>()
     let sinceByCause = new Map<string, number>()
-    for (const { atMs, causes } of this.#readings.filter(each => each.brokerId === witnessId && each.atMs < untilMs)) {
+    for (const { atMs, causes } of this.#readings.filter(each => each.brokerId === witnessId)) {
       const earlier = sinceByCause
       sinceByCause = new Map()
       for (const finding of causes) {
         const [key, { cause }] = [incidentKeyOf(finding), finding]
         const sinceMs = earlier.get(`${cause} ${key}`) ?? atMs
         sinceByCause.set(`${cause} ${key}`, sinceMs)
-        const received = notifications.filter(each => each.atMs <= atMs)
+        const received = receiver.notifications.filter(each => each.atMs <= atMs)
         const last = received.findLast(({ incidentKey }) => incidentKey === key)
         const told = received.filter(({ id }) => id === last?.id)
-        if (atMs - sinceMs < TELL_MS || told.length === 0 || told.at(-1)?.type === 'closed') continue
+        const isDue = atMs - Math.max(sinceMs, receiver.recoveredMs(atMs)) >= TELL_MS
+        if (!isDue || told.length === 0 || told.at(-1)?.type === 'closed') continue
         if (told[0]?.cause !== cause) revisions.add(`${last?.id} ${cause}`)
         const isTold = told.some(each => each.cause === cause || each.claims.includes(cause))
         holds(isTold, 'NOT_REVISED', () => `${cause} has lasted since ${sinceMs}, but ${JSON.stringify(told)}`)
