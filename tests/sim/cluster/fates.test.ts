@@ -32,8 +32,7 @@ async function createOrders(cluster: SimCluster): Promise<PartitionRef> {
 }
 
 /** The only member of a classic group that subscribes to `orders`. */
-async function join(cluster: SimCluster, groupId: string) {
-  const { client } = cluster.session()
+async function join(cluster: SimCluster, groupId: string, { client } = cluster.session()) {
   await fetchCommitted(client, [groupId])
   const coordinator = await coordinatorOf(client, groupId)
   const protocols = [{ name: 'range', metadata: encodeSubscription({ topics: ['orders'] }) }]
@@ -45,11 +44,6 @@ async function join(cluster: SimCluster, groupId: string) {
   return {
     async fetch(from: PartitionRef, fromOffset: number) {
       await readReplica((await client.leader('orders', from.index)).connection, from, { fromOffset })
-    },
-    async fetchOnce(fetchOffset: number) {
-      const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }]
-      const { connection } = await client.leader('orders', 0)
-      await connection.send(fetchApi, { maxWaitMs: 0, minBytes: 0, maxBytes: 1, topics }, { version: 12 })
     },
     async commit(committedOffset: number) {
       const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }]
@@ -137,18 +131,38 @@ test('a skipped record is finished once the group has gone back to it', () =>
     expect(await fatesOf(cluster, [4, 5])).toEqual({ billing: ['skipped seek', 'finished'] })
   }))
 
-test('a member that commits between OFFSET_OUT_OF_RANGE and its next fetch has skipped for lack of an offset', () =>
+test.for([
+  ['the running member', 10, 'no-offset'],
+  ['a new member', 10, 'no-offset'],
+  ['a new member whose client id another group uses', 10, 'no-offset'],
+  ['a consumer with manual assignment', 10, 'no-offset'],
+  ['a new member', 2, 'reset']
+] as const)('%s commits the log end after OFFSET_OUT_OF_RANGE at offset %i: %s', ([committer, fetchOffset, reason]) =>
   withSimCluster(OPTIONS, async cluster => {
     const orders = await createOrders(cluster)
-    const earlier = await join(cluster, 'billing')
-    await earlier.commit(0)
-    await earlier.leave()
-    await cluster.until(async () => ((await cluster.admin.deleteRecords(orders, 4)) ? null : 'DeleteRecords fails'))
-    const billing = await join(cluster, 'billing')
-    await billing.fetchOnce(0)
-    await billing.commit(10)
-    expect(await fatesOf(cluster, [3, 4])).toEqual({ billing: ['deleted delete-records', 'skipped no-offset'] })
-  }))
+    const session = cluster.session()
+    const { client } = session
+    let member = await join(cluster, 'billing', session)
+    await member.fetch(orders, 0)
+    await member.commit(10)
+    await cluster.produce(orders, TEN)
+    await cluster.until(async () => ((await cluster.admin.deleteRecords(orders, 14)) ? null : 'DeleteRecords fails'))
+    if (committer !== 'the running member') await member.leave()
+    await cluster.sleep(15_000)
+    if (committer.includes('another group')) {
+      const search = await join(cluster, 'search', session)
+      for (const offset of [14, 15]) await search.commit(offset)
+    }
+    if (committer.includes('new member')) member = await join(cluster, 'billing', session)
+
+    const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }]
+    const { connection } = await client.leader('orders', 0)
+    await connection.send(fetchApi, { maxWaitMs: 0, minBytes: 0, maxBytes: 1, topics }, { version: 12 })
+    if (committer.includes('member')) await member.commit(20)
+    else await commitOffsets(client, 'billing', [{ topic: 'orders', partition: 0, offset: 20 }])
+    expect((await fatesOf(cluster, [13, 16]))['billing']).toEqual(['deleted delete-records', `skipped ${reason}`])
+  })
+)
 
 test('a topic that is deleted in use is one incident for all its groups, until it is undeleted', () =>
   withSimCluster(OPTIONS, async cluster => {

@@ -22,8 +22,10 @@ export interface FetchEvidence {
   readonly received: readonly Span[]
   /** The offsets that any consumer of the group may have received. None has received the others from this replica. */
   readonly doubtful: readonly Span[]
-  /** The offsets that the consumer has jumped over after OFFSET_OUT_OF_RANGE; an empty span until it fetches again. */
+  /** The offsets that the consumer has jumped over after OFFSET_OUT_OF_RANGE. */
   readonly missed: readonly Span[]
+  /** The offset that got OFFSET_OUT_OF_RANGE, until the next fetch shows the jump; otherwise −1 or absent. */
+  readonly outOfRangeOffset?: number
   /** Where the consumer began to fetch; −1 if that is unknown. */
   readonly firstOffset: number
   /** The consumer's latest contiguous fetches; null if it has made none here. */
@@ -90,6 +92,7 @@ export function mergeEvidence(a: Evidence, b: Evidence): Evidence {
     received: [...a.received, ...b.received],
     doubtful: [...a.doubtful, ...b.doubtful],
     missed: [...a.missed, ...b.missed],
+    outOfRangeOffset: Math.max(a.outOfRangeOffset ?? -1, b.outOfRangeOffset ?? -1),
     firstOffset: firstOffsets.length === 0 ? -1 : Math.min(...firstOffsets),
     latest: isBLater ? b.latest : a.latest,
     log: a.log === null || (b.log !== null && b.log.endOffset > a.log.endOffset) ? b.log : a.log

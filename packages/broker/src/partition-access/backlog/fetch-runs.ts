@@ -113,11 +113,9 @@ export class FetchRuns {
     const rivals = this.#claims.filter(each => each.group !== group && nowMs - each.atMs < CLAIM_MS)
     const runs = this.#runs.filter(({ lastMs }) => lastMs >= sinceMs)
     const latest = runs.at(-1)
-    if (latest === undefined) {
-      const failed = this.#outOfRange
-      const isOwn = failed !== null && failed.atMs >= sinceMs && rivals.length === 0
-      return { received: [], missed: isOwn ? [[failed.offset, failed.offset]] : [], firstOffset: -1, latest: null }
-    }
+    const failed = this.#outOfRange
+    const outOfRangeOffset = failed !== null && failed.atMs >= sinceMs ? failed.offset : -1
+    if (latest === undefined) return { received: [], missed: [], outOfRangeOffset, firstOffset: -1, latest: null }
     const isAlone = rivals.length === 0 && !runs.some(each => overlap(each, latest))
     const { fromOffset } = runs[0] as Run
     const isStartKnown = runs.every(each => each.fromOffset === fromOffset || !runs.some(other => overlap(each, other)))
@@ -127,6 +125,7 @@ export class FetchRuns {
         return [from, Math.min(run.toOffset, epochEnd(run.leaderEpoch))]
       }),
       missed: missed.map(each => [each.missedOffset, each.fromOffset]),
+      outOfRangeOffset,
       firstOffset: isStartKnown && this.#hasConnectionForEach(rivals, 0) ? fromOffset : -1,
       latest: { fromOffset: latest.fromOffset, toOffset: latest.toOffset, ageMs: nowMs - latest.firstMs, isAlone }
     }

@@ -75,12 +75,12 @@ function decidePassed(head: LedgerHead, facts: Case, offset: number): Decision |
   const isMissed = includes(fetches.missed, offset)
   if (!isReset && !isMissed && includes(fetches.doubtful, offset)) return UNKNOWN
   if (offset < log.startOffset) return removalOf(log, offset)
-  const isOutOfRange = isMissed || (fetches.latest === null && fetches.missed.length > 0)
-  const hadNoOffset = isOutOfRange || head.committedOffset < 0 || commit?.isFirst === true
+  const hadNoOffset = isMissed || isOutOfRange(head, fetches) || head.committedOffset < 0 || commit?.isFirst === true
   // KafkaJS's admin client joins the group in place of its consumers, and commits without fetching.
   const isSuccessor = consumer?.kind === 'member' && (head.memberId ?? consumer.memberId) !== consumer.memberId
   const mayBeAdmin = consumer?.kind === 'standalone' || (isSuccessor && !hadNoOffset)
-  const reason = isReset || (mayBeAdmin && fetches.latest === null) ? 'reset' : hadNoOffset ? 'no-offset' : 'seek'
+  const reason =
+    isReset || (mayBeAdmin && !hasTriedToFetch(head, fetches)) ? 'reset' : hadNoOffset ? 'no-offset' : 'seek'
   return { fate: 'skipped', reason, clientId: consumer?.clientId ?? null }
 }
 
@@ -104,9 +104,18 @@ function decideAhead(head: LedgerHead, { consumer, fetches, log }: Case, offset:
  * Whether the commit is an offset reset. Both an admin client and a consumer with manual assignment commit without
  * membership. The client is taken for an admin client if the group has had members, and it has not fetched.
  */
-function isOffsetReset({ memberId }: LedgerHead, { consumer, hasHadMembers, fetches }: Case): boolean {
+function isOffsetReset(head: LedgerHead, { consumer, hasHadMembers, fetches }: Case): boolean {
   if (consumer?.kind === 'operator') return true
-  return consumer?.kind === 'standalone' && hasHadMembers && memberId !== '' && fetches.latest === null
+  return consumer?.kind === 'standalone' && hasHadMembers && head.memberId !== '' && !hasTriedToFetch(head, fetches)
+}
+
+function hasTriedToFetch(head: LedgerHead, fetches: FetchEvidence): boolean {
+  return fetches.latest !== null || isOutOfRange(head, fetches)
+}
+
+/** A consumer may commit the offset from `auto.offset.reset` before it fetches there. */
+function isOutOfRange({ committedOffset }: LedgerHead, { outOfRangeOffset = -1 }: FetchEvidence): boolean {
+  return outOfRangeOffset >= Math.max(committedOffset, 0)
 }
 
 /** Where a group began that has no position yet; −1 if it has not begun. */
