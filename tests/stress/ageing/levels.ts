@@ -73,7 +73,7 @@ export class Levels {
     const [, allowance = 0] = Object.entries(ALLOWANCES).find(([ending]) => name.endsWith(ending)) ?? []
     this.check(
       name,
-      late - early <= Math.max(early * (isTime(name) ? TIME_GROWTH_MAX : GROWTH_MAX), allowance),
+      late - early <= Math.max(early * (name.endsWith(', ms') ? TIME_GROWTH_MAX : GROWTH_MAX), allowance),
       `${early.toFixed(1)}, then ${late.toFixed(1)}`
     )
   }

@@ -14,7 +14,8 @@ import { Year } from './year.ts'
 const USAGE = `usage: npm run test:long ageing -- [options]
 
 Moves the clocks of real brokers through a year of a small company, and of a laptop. A ledger verifies the records.
-From day 30 on, no size or count may grow by more than 10 %, and no time by more than 50 %.
+From day 30 on, no size or count may grow by more than 10 %, and no duration by more than 50 %, apart from small
+allowances.
 
   --days N      default 365; with fewer than 60, only the records are verified
   --step-ms N   the clock's step on one day, so that periodic tasks run as often as in real time (default 5000; 0: none)
