@@ -1,10 +1,10 @@
 // Checks every broker's diagnosis and the notifications while random faults hit some brokers, and after healing.
 // Faults must outlast the hold times, so this is a scenario of its own: those of `safety` last only seconds.
-import { type Diagnosis, hasEnded, identityOf, incidentKeyOf } from '@streambus/diagnosis'
+import { type Diagnosis, hasEnded, identityOf } from '@streambus/diagnosis'
 import { shuffled } from '../kit/random.ts'
 import { holds } from '../kit/violation.ts'
 import { NOTIFY_SETTINGS, type Notification, Receiver } from './notifications/receiver.ts'
-import { SubjectOracle, TELL_MS } from './notifications/subject-oracle.ts'
+import { SubjectOracle } from './notifications/subject-oracle.ts'
 import { type ClusterOutcome, outcomeOf } from './outcome.ts'
 import { SimCluster } from './sim-cluster.ts'
 
@@ -49,7 +49,7 @@ class DiagnosisRun {
   readonly #receiver: Receiver
   readonly #oracle = new SubjectOracle()
   #hasReceiverFailed = false
-  /** By broker id and a notification's claim or incident key, the times at which its diagnosis had the finding. */
+  /** By broker id and a notification's claim, the times at which the broker's diagnosis had the finding. */
   readonly #sightings = new Map<string, number[]>()
   /** The periods in which a broker could not reach all others. */
   readonly #outages: { readonly id: number; readonly fromMs: number; toMs: number }[] = []
@@ -107,16 +107,10 @@ class DiagnosisRun {
     this.counts.set('notifications', receiver.notifications.length)
   }
 
-  /**
-   * An opening that a failing receiver has delayed may name an earlier cause of an incident that still lasts: it does
-   * not wait while the update is gathered. `checkRevisions` requires that update.
-   */
-  #isFounded({ senderId, claims, incidentKey, atMs }: Notification): boolean {
-    const timesOf = (id: number, key: string): number[] => this.#sightings.get(`${id} ${key}`) ?? []
-    const isSeen = (key: string): boolean => timesOf(senderId, key).some(ms => Math.abs(ms - atMs) <= 2 * ROUND_MS)
-    const wasSeen = (key: string): boolean => this.#cluster.ids.some(id => timesOf(id, key).some(ms => ms <= atMs))
-    const mayBeDelayed = atMs - this.#receiver.recoveredMs(atMs) < TELL_MS && isSeen(incidentKey)
-    return claims.length > 0 && claims.every(claim => isSeen(claim) || (mayBeDelayed && wasSeen(claim)))
+  #isFounded({ senderId, claims, atMs }: Notification): boolean {
+    const isSeen = (claim: string): boolean =>
+      this.#sightings.get(`${senderId} ${claim}`)?.some(ms => Math.abs(ms - atMs) <= 2 * ROUND_MS) === true
+    return claims.length > 0 && claims.every(isSeen)
   }
 
   async #inject(fault: (typeof FAULTS)[number], [id = 0, other = 0]: readonly number[]): Promise<void> {
@@ -188,7 +182,7 @@ class DiagnosisRun {
     for (const incident of copy?.incidents ?? []) {
       this.#count(incident.cause)
       for (const each of [incident, ...incident.consequences]) {
-        for (const key of [each.cause, `${each.cause} ${each.subject.name}`, incidentKeyOf(each)])
+        for (const key of [each.cause, `${each.cause} ${each.subject.name}`])
           this.#sightings.getOrInsert(`${id} ${key}`, []).push(this.#cluster.nowMs)
       }
       // Without a quorum, an isolated leader is not replaced. On its return it removes intact followers from the ISR.

@@ -220,6 +220,7 @@ export class Notifier {
       diagnosis,
       announcements,
       destinationIds,
+      isDelivered: each => destinationIds.some(id => ledger.deliveredStage(each, id) !== null),
       events: () => history.publicEvents()
     })
     for (const announcement of changes) ledger.announce(announcement)

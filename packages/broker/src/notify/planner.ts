@@ -34,6 +34,8 @@ export interface PlanInput {
   readonly events: () => readonly HistoryEvent[]
   /** The destinations of all brokers. */
   readonly destinationIds: readonly string[]
+  /** Whether any of them has received the announcement. */
+  readonly isDelivered: (announcement: Announcement) => boolean
 }
 
 /** Subjects that get one announcement, the most urgent first. */
@@ -110,7 +112,10 @@ function updated(announcement: Open, input: PlanInput): Announcement {
     return { ...sighting, former: member, isSevere, news: newsOf(member, sighting, announcement, input) }
   })
   const news = current.flatMap(each => each.news)
-  const isUrgent = announcement.digestCauses.length === 0 && news.some(([claim]) => claim === 'critical')
+  // Until the opening is delivered, a revision costs no message, and keeps the opening current.
+  const isDelivered = input.isDelivered(announcement)
+  const isUrgent =
+    !isDelivered || (announcement.digestCauses.length === 0 && news.some(([claim]) => claim === 'critical'))
   const sinceMs = news.map(([, ms]) => ms)
   if (news.length === 0 || !(isUrgent || isGathered(sinceMs, input))) return announcement
   current.sort((a, b) => Number(b.isSevere) - Number(a.isSevere) || b.news.length - a.news.length)
@@ -126,7 +131,8 @@ function updated(announcement: Open, input: PlanInput): Announcement {
     const { member = former, isSevere = false } = byFormer.get(former) ?? {}
     return { ...member, isCritical: content.severity === 'critical' && (isSevere || former.isCritical) }
   })
-  const told = new Set([...announcement.told, ...current.flatMap(({ member, incident }) => claimsOf(member, incident))])
+  const claims = current.flatMap(({ member, incident }) => claimsOf(member, incident))
+  const told = new Set(isDelivered ? [...announcement.told, ...claims] : claims)
   if (content.severity === 'warning' && isCritical(announcement)) told.add('warning')
   return { ...revised(announcement, { atMs: clock.wallMs(), content }), members, told: [...told] }
 }

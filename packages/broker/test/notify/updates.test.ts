@@ -65,6 +65,17 @@ test('an update keeps its webhook-id in retries, and replaces one that was not d
   expect(await rig.run(130, [incident('disk-slow broker 2')])).toEqual(['updated disk-slow broker 2'])
 })
 
+test.for([down, restarting])('an opening of $cause that was delayed names the current cause instead', async first => {
+  const rig = new Rig()
+  rig.respond = () => ({ status: 503 })
+  await rig.run(5, [first])
+  // The cause changes just after a failed attempt, so the retry comes before an update would be gathered.
+  const attempts = rig.requests.length
+  while (rig.requests.length === attempts) await rig.run(5, [down])
+  rig.respond = () => ({})
+  expect(await rig.run(200, [restarting])).toEqual(['opened broker-restarting broker 2'])
+})
+
 test('an alternating verdict makes few updates, and the one that lasts is told in the end', async () => {
   const [rig, messages] = [new Rig(), [] as string[]]
   for (let count = 0; count < 10; count++)

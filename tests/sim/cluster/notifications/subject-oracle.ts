@@ -5,7 +5,7 @@ import { holds } from '../../kit/violation.ts'
 import type { Notification, Receiver } from './receiver.ts'
 
 /** The time for gathering an update, choosing a sender and sending the messages before it. */
-export const TELL_MS = 45_000
+const TELL_MS = 45_000
 /** A sender's diagnosis is read within this time of its notification. */
 const READ_MS = 2_000
 
