@@ -54,7 +54,7 @@ export class Receiver {
     return this.notifications.filter(({ type, id }) => type === 'opened' && !closedIds.has(id))
   }
 
-  /** When it first accepted a notification after its last failure before `atMs`. Until then, the sender may back off. */
+  /** When it first accepted a notification after its last failure before `atMs`. Until then, a sender may wait. */
   recoveredMs(atMs: number): number {
     const failedMs = this.#failuresMs.findLast(ms => ms <= atMs)
     if (failedMs === undefined) return Number.NEGATIVE_INFINITY
