@@ -143,7 +143,9 @@ function has(tool: string): boolean {
 async function run(name: string, words: readonly string[], secondsMax: number): Promise<Exit> {
   console.log(`\n${commandOf(words)}`)
   // Campaigns start thousands of brokers, which need several times as long from the sources as from the bundle.
-  spawnSync(process.execPath, [path.join(ROOT, 'tools/setup.mjs'), '--quiet', '--bundle'], { stdio: 'inherit' })
+  const setup = [path.join(ROOT, 'tools/setup.mjs'), '--quiet', '--bundle']
+  // After a failed setup, the campaign would test the previous dependencies or bundle.
+  if (spawnSync(process.execPath, setup, { stdio: 'inherit' }).status !== 0) interrupted.abort()
   const limit = new AbortController()
   const timer = setTimeout(() => limit.abort(), 1_000 * secondsMax)
   const args = [path.join(ROOT, 'tools/run-script.ts'), 'test:long', ...words]
