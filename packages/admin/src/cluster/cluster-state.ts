@@ -1,10 +1,18 @@
 // Reads a cluster's brokers, partitions, reassignments and metadata quorum.
 import { check } from '@streambus/client'
-import { describeClusterApi, describeLogDirsApi, listPartitionReassignmentsApi, metadataApi } from '@streambus/protocol'
-import { type ClusterClient, WireError } from '@streambus/wire-client'
+import {
+  describeClusterApi,
+  describeLogDirsApi,
+  Errors,
+  listPartitionReassignmentsApi,
+  metadataApi
+} from '@streambus/protocol'
+import { BrokerError, type ClusterClient, WireError } from '@streambus/wire-client'
 import type { Sender } from '../requests/sender.ts'
 import { isInternalTopic } from '../requests/topics.ts'
 import { type QuorumState, quorumError, readQuorum, unreachableVoters } from './quorum.ts'
+
+const READ_ATTEMPTS_MAX = 3
 
 export interface BrokerState {
   readonly id: number
@@ -179,7 +187,13 @@ function compareStrings(a: string, b: string): number {
 
 /** Reads the cluster state. Except in a dry run, throws BrokerError if the state is stale for lack of a quorum. */
 export async function readStateForChange(cluster: ClusterClient, isDryRun = false): Promise<ClusterState> {
-  const error = isDryRun ? null : await quorumError(cluster)
-  if (error !== null) throw error
-  return readClusterState(cluster)
+  if (isDryRun) return readClusterState(cluster)
+  for (let attempt = 0; attempt < READ_ATTEMPTS_MAX; attempt++) {
+    const error = await quorumError(cluster)
+    if (error !== null) throw error
+    const state = await readClusterState(cluster)
+    // The controller can be lost during the read. The pins and the leaving brokers would then be unknown.
+    if (state.quorum === null || state.quorum.leaderId >= 0) return state
+  }
+  throw new BrokerError(Errors.NOT_CONTROLLER, 'the cluster', 'it keeps losing its active controller; try again')
 }

@@ -1,6 +1,7 @@
+import { describeQuorumApi } from '@streambus/protocol'
 import type { ClusterClient } from '@streambus/wire-client'
 import { expect, test } from 'vitest'
-import { readAssignment } from '../../src/cluster/cluster-state.ts'
+import { readAssignment, readStateForChange } from '../../src/cluster/cluster-state.ts'
 import { finalAssignment } from '../../src/cluster/reassignments.ts'
 
 const MOVING = { replicas: [4, 2, 3, 1], addingReplicas: [4], removingReplicas: [1] }
@@ -29,4 +30,24 @@ test.for([
     const state = await readAssignment(clusterAt(times.split('').map(time => steps[Number(time)] as Step)))
     expect(finalAssignment(state)[0]?.replicas.join(), times).toMatch(/^[14],2,3$/)
   }
+})
+
+/** An empty cluster whose DescribeQuorum responses name these leaders in turn. */
+function clusterLedBy(...leaderIds: number[]): ClusterClient {
+  const sendToAny = async (api: unknown) => {
+    if (api !== describeQuorumApi) return { errorCode: 0, brokers: [], topics: [] }
+    const partition = { errorCode: 0, leaderId: leaderIds.shift(), currentVoters: [], observers: [] }
+    return { errorCode: 0, topics: [{ partitions: [partition] }] }
+  }
+  return {
+    ...clusterAt([]),
+    sendToAny,
+    metadata: async () => ({ topics: [] }),
+    clock: { monotonicMs: () => 0 }
+  } as never
+}
+
+test('a change is not planned from a state that was read while the active controller was lost', async () => {
+  expect((await readStateForChange(clusterLedBy(1, -1, 2, 2))).quorum?.leaderId).toBe(2)
+  await expect(readStateForChange(clusterLedBy(1, -1, 2, -1, 1, -1))).rejects.toThrow('keeps losing')
 })
