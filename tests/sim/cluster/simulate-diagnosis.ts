@@ -51,6 +51,8 @@ class DiagnosisRun {
   #hasReceiverFailed = false
   /** By broker id and a notification's claim, the times at which the broker's diagnosis had the finding. */
   readonly #sightings = new Map<string, number[]>()
+  /** The claims that a broker without a quorum made about itself, such as a full disk. No other broker can see them. */
+  readonly #isolatedClaims = new Set<string>()
   /** The periods in which a broker could not reach all others. */
   readonly #outages: { readonly id: number; readonly fromMs: number; toMs: number }[] = []
 
@@ -110,7 +112,7 @@ class DiagnosisRun {
   #isFounded({ senderId, claims, atMs }: Notification): boolean {
     const isSeen = (claim: string): boolean =>
       this.#sightings.get(`${senderId} ${claim}`)?.some(ms => Math.abs(ms - atMs) <= 2 * ROUND_MS) === true
-    return claims.length > 0 && claims.every(isSeen)
+    return claims.length > 0 && claims.every(claim => isSeen(claim) || this.#isolatedClaims.has(claim))
   }
 
   async #inject(fault: (typeof FAULTS)[number], [id = 0, other = 0]: readonly number[]): Promise<void> {
@@ -178,9 +180,12 @@ class DiagnosisRun {
     this.#copies.set(id, copy)
     if (copy !== null) this.#oracle.read(id, this.#cluster.nowMs, copy)
     holds(copy !== null || this.#touched.has(id), 'NO_DIAGNOSIS', () => `n${id} has no diagnosis`)
+    const isIsolated = copy?.computedBy === id && 2 * copy.missingBrokers.length > this.#cluster.ids.length
     const hasJustHealed = this.#outages.some(({ toMs }) => Math.abs(this.#cluster.nowMs - toMs) <= ROUND_MS)
     for (const incident of copy?.incidents ?? []) {
       this.#count(incident.cause)
+      if (isIsolated && incident.subject.kind === 'broker' && incident.subject.name === String(id))
+        this.#isolatedClaims.add(`${incident.cause} ${id}`)
       for (const each of [incident, ...incident.consequences]) {
         for (const key of [each.cause, `${each.cause} ${each.subject.name}`])
           this.#sightings.getOrInsert(`${id} ${key}`, []).push(this.#cluster.nowMs)
