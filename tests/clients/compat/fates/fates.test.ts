@@ -86,6 +86,7 @@ test.for(['stop', 'kill'] as const)('fates across a %s of each broker', { timeou
       expect((await stage.settled(510)).fates).toMatchObject({ finished: 510 - unknown, unknown })
     })
   } finally {
+    await cluster.start()
     await inAll(close)
   }
 })

@@ -304,6 +304,7 @@ async function addedWithoutCommits(stage: Stage): Promise<void> {
   // The fetches of two consumers with one client id prove nothing about the group, which then reads the records again.
   await stage.start({ config: { ...config, 'client.id': `${stage.name}-second` } })
   await stage.untilProcessed(values)
+  await stage.untilMembers(2)
   await sleep(OBSERVATION_MS)
   const count = stage.processed.length
   await stage.stop()

@@ -14,7 +14,8 @@ class Application(members.Member):
     def connect(self):
         options = self.request
         self.topic = options["topic"]
-        config = {"bootstrap.servers": BOOTSTRAP, **options["config"]}
+        # With the default strategy, the consumer can hang when the test restarts each broker within seconds.
+        config = {"bootstrap.servers": BOOTSTRAP, "metadata.recovery.strategy": "none", **options["config"]}
         config["topic.metadata.refresh.interval.ms"] = config.pop("metadata.max.age.ms")
         config.update({"group.protocol": PROTOCOL} if PROTOCOL == "consumer" else {"heartbeat.interval.ms": 500})
         self.consumer = Consumer(config)
