@@ -164,6 +164,17 @@ test.for([
   })
 )
 
+test('a group whose subscription is unknown is not a reader of every topic', () =>
+  withSimCluster(OPTIONS, async cluster => {
+    await createOrders(cluster)
+    await join(cluster, 'billing')
+    const coordinator = await coordinatorOf(cluster.session().client, 'other')
+    const protocols = [{ name: 'range', metadata: Buffer.alloc(0) }]
+    const request = { groupId: 'other', memberId: '', sessionTimeoutMs: 300_000, protocolType: 'consumer', protocols }
+    await coordinator.send(joinGroupApi, request, { version: 3 })
+    expect(Object.keys(await fatesOf(cluster, [0]))).toEqual(['billing'])
+  }))
+
 test('a topic that is deleted in use is one incident for all its groups, until it is undeleted', () =>
   withSimCluster(OPTIONS, async cluster => {
     const orders = await createOrders(cluster)

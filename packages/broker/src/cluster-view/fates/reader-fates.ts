@@ -95,10 +95,14 @@ export class ReaderFateLookup {
   }
 }
 
-function reads({ shard, group: { groupId } }: Reader, { topic, topicId }: FateQuery): boolean {
+function reads({ shard, group }: Reader, { topic, topicId }: FateQuery): boolean {
+  const { groupId } = group
   if (topicId === null) return deletedLedgers(shard, groupId, topic).length > 0
   const hasOffsets = shard.store.of(groupId).has(topic) || shard.share.store.topicsOf(groupId).has(topicId)
-  return hasOffsets || shard.isSubscriber(groupId, topic) || shard.ledgers.of(groupId, topicId).next().done !== true
+  // A classic group counts as a subscriber of every topic while its subscription is unknown, as in its first rebalance.
+  const isKnown = group.type !== 'classic' || Iterator.from(group.subscribedTopics()).some(name => name === topic)
+  const subscribes = isKnown && shard.isSubscriber(groupId, topic)
+  return hasOffsets || subscribes || shard.ledgers.of(groupId, topicId).next().done !== true
 }
 
 function deletedLedgers(shard: GroupShard, groupId: string, topic: string): Ledger[] {
