@@ -94,11 +94,13 @@ async function aborted(stage: Stage, isolation: string): Promise<void> {
   expect(fates.arrived).toBeLessThanOrEqual(210)
 }
 
-async function readProcessWrite(stage: Stage): Promise<void> {
+async function readProcessWrite(stage: Stage, client: ClientName): Promise<void> {
   const output = `output-${stage.name}`
   await stage.createTopic({}, output)
   await stage.start({ output, config: { ...NO_AUTO_COMMIT, 'isolation.level': 'read_committed' } })
   await stage.flow(4)
+  // KafkaJS's commit names no member, so its fates are unknown if the member leaves before they are settled.
+  if (client === 'kafkajs') await stage.settled(120)
   await stage.stop()
   await expectFinished(stage, 120)
 }
