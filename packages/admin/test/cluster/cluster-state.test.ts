@@ -40,7 +40,7 @@ function clusterLedBy(...leaderIds: number[]): ClusterClient {
     return { errorCode: 0, topics: [{ partitions: [partition] }] }
   }
   return {
-    ...clusterAt([]),
+    retry: (run: () => unknown) => run(),
     sendToAny,
     metadata: async () => ({ topics: [] }),
     clock: { monotonicMs: () => 0 }
