@@ -24,6 +24,7 @@ export const evidence = struct({
   received: spans,
   doubtful: spans,
   missed: spans,
+  outOfRangeOffset: optional(number),
   firstOffset: number,
   latest: nullable(struct({ ...offsets, ageMs: number, isAlone: boolean })),
   log: nullable(

@@ -25,7 +25,7 @@ export interface FetchEvidence {
   /** The offsets that the consumer has jumped over after OFFSET_OUT_OF_RANGE. */
   readonly missed: readonly Span[]
   /** The offset that got OFFSET_OUT_OF_RANGE, until the next fetch shows the jump; otherwise −1 or absent. */
-  readonly outOfRangeOffset?: number
+  readonly outOfRangeOffset?: number | undefined
   /** Where the consumer began to fetch; −1 if that is unknown. */
   readonly firstOffset: number
   /** The consumer's latest contiguous fetches; null if it has made none here. */
