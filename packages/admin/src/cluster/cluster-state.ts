@@ -185,15 +185,28 @@ function compareStrings(a: string, b: string): number {
   return a < b ? -1 : Number(a > b)
 }
 
-/** Reads the cluster state. Except in a dry run, throws BrokerError if the state is stale for lack of a quorum. */
-export async function readStateForChange(cluster: ClusterClient, isDryRun = false): Promise<ClusterState> {
-  if (isDryRun) return readClusterState(cluster)
+/** Reads the cluster state. If it is stale for lack of a quorum, a dry run calls `notify`, and any other run throws. */
+export async function readStateForChange(
+  cluster: ClusterClient,
+  isDryRun = false,
+  notify?: (message: string) => void
+): Promise<ClusterState> {
+  if (isDryRun) {
+    const state = await readClusterState(cluster)
+    if (isStale(state)) notify?.('the cluster has no active controller, so the real plan may differ from this dry run')
+    return state
+  }
   for (let attempt = 0; attempt < READ_ATTEMPTS_MAX; attempt++) {
     const error = await quorumError(cluster)
     if (error !== null) throw error
     const state = await readClusterState(cluster)
-    // The controller can be lost during the read. The pins and the leaving brokers would then be unknown.
-    if (state.quorum === null || state.quorum.leaderId >= 0) return state
+    // The controller can be lost during the read.
+    if (!isStale(state)) return state
   }
   throw new BrokerError(Errors.NOT_CONTROLLER, 'the cluster', 'it keeps losing its active controller; try again')
+}
+
+/** Without an active controller, the metadata may be out of date, and the pins and the leaving brokers are unknown. */
+function isStale({ quorum }: ClusterState): boolean {
+  return quorum !== null && quorum.leaderId < 0
 }

@@ -73,7 +73,7 @@ export async function decommissionBrokers(
   ids: readonly number[],
   options: DecommissionOptions
 ): Promise<ReadonlyMap<number, DecommissionResult> | null> {
-  const state = await readStateForChange(cluster, options.isDryRun)
+  const state = await readStateForChange(cluster, options.isDryRun, options.notify)
   const balance = await readBalance(cluster, state)
   const leaving = new LeavingBrokers(cluster, options, leavingIdsOf(balance))
   const decommission = { ...options, leaving, leavingIds: [...ids, ...leavingIdsOf(balance)] }

@@ -51,7 +51,7 @@ export async function clusterReassign(call: Call<ReassignOptions>): Promise<numb
   }
   if (throttle !== undefined) parseRate(throttle)
   return withCluster(call, async cluster => {
-    const state = await readStateForChange(cluster, options.dryRun)
+    const state = await readStateForChange(cluster, options.dryRun, message => call.io.stderr.line(message))
     if (isOnlyThrottle) {
       await applyThrottle(call, cluster)
       return ExitCode.ok

@@ -107,10 +107,12 @@ test('without a metadata quorum, every command that needs the controller names t
       'quota set --user ann --produce 1MB',
       'user add ann --generate'
     ]
-    const [planned, health, ...outcomes] = await Promise.all(
-      ['cluster reassign --all --dry-run', 'cluster health', ...changes].map(command)
-    )
-    expect(planned?.stderr).not.toContain('quorum')
+    const [health, ...outcomes] = await Promise.all(['cluster health', ...changes].map(command))
+    for (const dryRun of ['cluster reassign --all --dry-run', 'cluster leave 3 --dry-run']) {
+      const { stderr } = await command(dryRun)
+      expect(stderr).toContain('the real plan may differ')
+      expect(stderr).not.toContain('quorum')
+    }
     expect([health?.exitCode, health?.stdout.toString()]).toEqual([1, expect.stringMatching(explanation)])
     for (const [index, { exitCode, stderr }] of outcomes.entries()) {
       expect([changes[index], exitCode === 0, stderr]).toEqual([
