@@ -143,16 +143,17 @@ function pagerDutyEvents(message: Message, sender: Sender): object[] {
   const eventOf = (action: string, { severity }: Content): object => {
     return { dedup_key: `streambus-${alertKeyOf(announcement)}-${severity}`, event_action: action }
   }
+  const alert = (escalated ?? opened).content
   const payload = {
     summary: content.title,
     source: `StreamBus cluster ${sender.clusterId}`,
-    severity: type === 'test' ? 'info' : content.severity,
+    // After an outage, an update can be the event that creates the alert, and so sets its severity.
+    severity: type === 'test' ? 'info' : alert.severity,
     timestamp: isoTime(announcement.sinceMs),
     class: content.cause,
     custom_details: detailsOf(content)
   }
   const links = namedLinksOf(message, sender)
-  const alert = (escalated ?? opened).content
   return [
     ...(closedMs === null ? [{ ...eventOf('trigger', alert), payload, links }] : []),
     ...(closedMs !== null || type === 'test' ? [eventOf('resolve', alert)] : []),
