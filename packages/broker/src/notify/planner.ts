@@ -104,16 +104,17 @@ function continued(announcement: Open, input: PlanInput): Announcement {
 /** Revises the announcement if its subjects have claims that the destinations do not know. */
 function updated(announcement: Open, input: PlanInput): Announcement {
   const { sightings, clock, diagnosis, events } = input
+  const isDelivered = input.isDelivered(announcement)
   const current = announcement.members.flatMap(member => {
     const sighting = sightings.of(member)
-    if (sighting?.isAudible !== true) return []
+    // An opening is sent only when no other incident explains its subject, so it must not name an explanation.
+    if (sighting?.isAudible !== true || (sighting.isExplained && !isDelivered)) return []
     // A subject does not become critical through the incident that explains it, which has its own message.
     const isSevere = sighting.member.isCritical && (member.isCritical || !sighting.isExplained)
     return { ...sighting, former: member, isSevere, news: newsOf(member, sighting, announcement, input) }
   })
   const news = current.flatMap(each => each.news)
   // Until the opening is delivered, a revision costs no message, and keeps the opening current.
-  const isDelivered = input.isDelivered(announcement)
   const isUrgent =
     !isDelivered || (announcement.digestCauses.length === 0 && news.some(([claim]) => claim === 'critical'))
   const sinceMs = news.map(([, ms]) => ms)

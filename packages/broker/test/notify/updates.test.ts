@@ -76,6 +76,32 @@ test.for([down, restarting])('an opening of $cause that was delayed names the cu
   expect(await rig.run(200, [restarting])).toEqual(['opened broker-restarting broker 2'])
 })
 
+test('a delayed opening does not blame an incident that has ended', async () => {
+  const rig = new Rig()
+  const stuck = incident('consumer-stuck group g')
+  rig.respond = () => ({ status: 503 })
+  await rig.run(30, [incident('consumer-slow group g')])
+  await rig.run(30, [{ ...down, consequences: [stuck] }])
+  await rig.run(60, [stuck])
+  rig.respond = () => ({})
+  await rig.run(300, [stuck])
+  const opening = rig.bodies('webhook').findLast(({ type }) => type === 'incident.opened')
+  expect(opening.data).toMatchObject({ cause: stuck.cause, evidence: stuck.evidence })
+})
+
+test.for([filling, full])('PagerDuty gets a critical alert that was delayed by an outage after $cause', async first => {
+  const rig = new Rig([URLS.pagerduty])
+  rig.respond = () => ({ status: 503 })
+  for (const each of [first, full, filling]) await rig.run(40, [each])
+  rig.requests.length = 0
+  rig.respond = () => ({})
+  await rig.run(200, [filling])
+  await rig.run(60, [full])
+  // The first trigger of a key sets the alert's severity for good.
+  const trigger = rig.bodies('pagerduty').find(({ dedup_key: key }) => key.endsWith('-critical'))
+  expect(trigger.payload.severity).toBe('critical')
+})
+
 test('an alternating verdict makes few updates, and the one that lasts is told in the end', async () => {
   const [rig, messages] = [new Rig(), [] as string[]]
   for (let count = 0; count < 10; count++)
