@@ -31,6 +31,13 @@ async function createOrders(cluster: SimCluster): Promise<PartitionRef> {
   return orders
 }
 
+/** Sends one Fetch request, and ignores its error. */
+async function fetchOnce(client: ReturnType<SimCluster['session']>['client'], fetchOffset: number): Promise<void> {
+  const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }]
+  const { connection } = await client.leader('orders', 0)
+  await connection.send(fetchApi, { maxWaitMs: 0, minBytes: 0, maxBytes: 1, topics }, { version: 12 })
+}
+
 /** The only member of a classic group that subscribes to `orders`. */
 async function join(cluster: SimCluster, groupId: string, { client } = cluster.session()) {
   await fetchCommitted(client, [groupId])
@@ -154,13 +161,31 @@ test.for([
       for (const offset of [14, 15]) await search.commit(offset)
     }
     if (committer.includes('new member')) member = await join(cluster, 'billing', session)
-
-    const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }]
-    const { connection } = await client.leader('orders', 0)
-    await connection.send(fetchApi, { maxWaitMs: 0, minBytes: 0, maxBytes: 1, topics }, { version: 12 })
+    await fetchOnce(client, fetchOffset)
     if (committer.includes('member')) await member.commit(20)
     else await commitOffsets(client, 'billing', [{ topic: 'orders', partition: 0, offset: 20 }])
     expect((await fatesOf(cluster, [13, 16]))['billing']).toEqual(['deleted delete-records', `skipped ${reason}`])
+  })
+)
+
+test.for([
+  ['resumes its earlier fetches', false],
+  ['reconnects', true]
+] as const)('a member that %s after OFFSET_OUT_OF_RANGE, and seeks later, has skipped by a seek', ([, reconnects]) =>
+  withSimCluster(OPTIONS, async cluster => {
+    const orders = await createOrders(cluster)
+    const session = cluster.session()
+    const member = await join(cluster, 'billing', session)
+    await member.commit(0)
+    await cluster.until(async () => ((await cluster.admin.deleteRecords(orders, 4)) ? null : 'DeleteRecords fails'))
+    if (!reconnects) await member.fetch(orders, 4)
+    await fetchOnce(session.client, 0)
+    if (reconnects) (await session.client.leader('orders', 0)).connection.close()
+    await member.fetch(orders, 4)
+    await cluster.produce(orders, TEN)
+    await member.fetch(orders, 15)
+    await member.commit(20)
+    expect((await fatesOf(cluster, [9, 12, 15]))['billing']).toEqual(['finished', 'skipped seek', 'finished'])
   })
 )
 

@@ -73,13 +73,13 @@ export class FetchRuns {
     let index = runs.length - 1
     while (index >= 0 && (runs[index] as Run).connectionId !== connectionId) index--
     const run = index < 0 ? undefined : runs[index]
+    const missed = this.#outOfRange?.connectionId === connectionId ? this.#outOfRange.offset : fromOffset
+    if (missed !== fromOffset) this.#outOfRange = null
     if (run?.leaderEpoch === leaderEpoch && run.fromOffset <= fromOffset && fromOffset <= run.toOffset) {
       if (toOffset > run.toOffset) run.toOffset = toOffset
       run.lastMs = atMs
       return
     }
-    const missed = this.#outOfRange?.connectionId === connectionId ? this.#outOfRange.offset : fromOffset
-    if (missed !== fromOffset) this.#outOfRange = null
     const times = { firstMs: atMs, lastMs: atMs }
     this.#runs = [...runs, { connectionId, leaderEpoch, fromOffset, toOffset, missedOffset: missed, ...times }]
     if (this.#runs.length <= RUNS_MAX) return

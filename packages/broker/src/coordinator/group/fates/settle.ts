@@ -75,7 +75,10 @@ function decidePassed(head: LedgerHead, facts: Case, offset: number): Decision |
   const isMissed = includes(fetches.missed, offset)
   if (!isReset && !isMissed && includes(fetches.doubtful, offset)) return UNKNOWN
   if (offset < log.startOffset) return removalOf(log, offset)
-  const hadNoOffset = isMissed || isOutOfRange(head, fetches) || head.committedOffset < 0 || commit?.isFirst === true
+  // Once the consumer has resumed after OFFSET_OUT_OF_RANGE, a further jump is its own decision.
+  const hasResumed = fetches.received.some(([from]) => (fetches.outOfRangeOffset ?? -1) < from && from <= offset)
+  const isJump = isMissed || (isOutOfRange(head, fetches) && !hasResumed)
+  const hadNoOffset = isJump || head.committedOffset < 0 || commit?.isFirst === true
   // KafkaJS's admin client joins the group in place of its consumers, and commits without fetching.
   const isSuccessor = consumer?.kind === 'member' && (head.memberId ?? consumer.memberId) !== consumer.memberId
   const mayBeAdmin = consumer?.kind === 'standalone' || (isSuccessor && !hadNoOffset)
