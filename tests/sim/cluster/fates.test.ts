@@ -180,7 +180,7 @@ test.for([
     await cluster.until(async () => ((await cluster.admin.deleteRecords(orders, 4)) ? null : 'DeleteRecords fails'))
     if (!reconnects) await member.fetch(orders, 4)
     await fetchOnce(session.client, 0)
-    if (reconnects) (await session.client.leader('orders', 0)).connection.close()
+    if (reconnects) await (await session.client.leader('orders', 0)).connection.close()
     await member.fetch(orders, 4)
     await cluster.produce(orders, TEN)
     await member.fetch(orders, 15)
